@@ -17,8 +17,9 @@ import math
 import typing as t
 
 from .._member.leader_events import ELECTION
-from .._member.successor import MAX_LAG, Successors
+from .._member.successor import Successors
 from .._node.execution import ExecutionClient
+from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import query_member, trigger_election
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
@@ -32,6 +33,8 @@ _MIN_CAUSE_DURATION_S = 1.5
 """How long a cause must persist. On an idle lazy chain, the newest block is old even without one."""
 _SLOW_BLOCK_DECAY = 0.9
 """The fraction of a slow block's duration that still counts one block later."""
+_MAX_SLOW_BLOCK_S = 60.0
+_MAX_LATE_BLOCKS = 5  # as in the readiness check of a leader
 _MIN_BACKOFF_S, _MAX_BACKOFF_S = 15.0, 3600.0
 """The delay between two elections that this host triggers without a block in between. It doubles each time."""
 
@@ -59,20 +62,23 @@ class StalledLeaderMonitor:
         clock: Clock = SYSTEM_CLOCK,
         *,
         successors: Successors | None = None,
+        is_lazy: bool = False,
     ) -> None:
+        self._is_lazy = is_lazy
         self._successors = successors or Successors(cluster.others, clock=clock)
         self._cluster, self._node, self._execution, self._clock = cluster, node, execution, clock
         self._heights = (0, 0)
         """This node's height, and the highest one that it knows of, which is 0 while new blocks keep arriving."""
         self._grown_at = self._elected_at = self._healthy_at = clock.monotonic()
-        self._slowest_s = 0.0
+        self._longest_s = self._slowest_s = 0.0
+        """The longest recent block interval, and the longest that was no outage."""
         self._triggered_at, self._triggered_heights, self._backoff_s = -math.inf, self._heights, 0.0
 
     def poll(self) -> None:
         """Transfer leadership if the stall has lasted too long."""
         now, block_time_s = self._clock.monotonic(), self._cluster.block_time_s
         try:
-            height = int(self._node.state()["height"])
+            height = self._node.poll_height()
             if height != self._heights[0]:
                 self._record_progress(now, (height, 0))
             if now - self._grown_at > block_time_s:
@@ -94,11 +100,15 @@ class StalledLeaderMonitor:
             is_due = now - self._healthy_at >= _MIN_CAUSE_DURATION_S
         else:
             self._healthy_at = now
-            # If no member can produce blocks, each leader gets longer than the previous one. The timeout barely grows
-            # until every member has led once, because several may have been elected while waiting for their peers.
-            stalled_before_s = min((self._elected_at - self._grown_at) / len(self._cluster.others), _MAX_BACKOFF_S)
+            # If no member can produce blocks, each leader gets longer than the previous one. That begins with this
+            # host's second attempt: before it, the time may have passed without a quorum.
+            stalled_before_s = 0.0
+            if self._backoff_s and self._heights == self._triggered_heights:
+                stalled_before_s = min(
+                    (self._elected_at - self._grown_at) / len(self._cluster.others), 2 * self._backoff_s, _MAX_BACKOFF_S
+                )
             timeout_s = max(timeout_s, 2 * self._cluster.block_time_s + _GRACE_S, stalled_before_s)
-            is_due = stalled_s >= timeout_s and not self._is_on_time()
+            is_due = stalled_s >= timeout_s and not self._is_on_time(now)
         if is_due and stalled_s >= timeout_s:
             self._transfer_leadership(now, stalled_s, cause)
 
@@ -111,7 +121,11 @@ class StalledLeaderMonitor:
             self._heights = heights
 
     def _record_progress(self, now: float, heights: tuple[int, int]) -> None:
-        self._slowest_s = max(now - self._grown_at, _SLOW_BLOCK_DECAY * self._slowest_s)
+        interval_s = min(now - self._grown_at, _MAX_SLOW_BLOCK_S)
+        # One long interval may be an outage. It counts as far as this member has led, or an earlier one was as long.
+        slow_s = min(interval_s, max(now - self._elected_at, self._longest_s))
+        self._slowest_s = max(slow_s, _SLOW_BLOCK_DECAY * self._slowest_s)
+        self._longest_s = max(interval_s, _SLOW_BLOCK_DECAY * self._longest_s)
         self._heights, self._grown_at = heights, now
 
     def _transfer_leadership(self, now: float, stalled_s: float, cause: str | None) -> None:
@@ -132,24 +146,32 @@ class StalledLeaderMonitor:
         else:
             logger.warning("%s %s %s was asked to take over leadership.", ELECTION, reason, successor)
 
-    def _is_on_time(self) -> bool:
-        """Return whether the node considers its newest block recent enough. A lazy chain produces few blocks."""
+    def _is_on_time(self, now: float) -> bool:
+        """Return whether the newest block is recent enough. Only the node knows that for a lazy chain.
+
+        Otherwise it is not asked: a stalled leader can still have its follower's RPC server, which tolerates 15 s.
+        """
+        if not self._is_lazy:
+            return now - self._grown_at <= _MAX_LATE_BLOCKS * self._cluster.block_time_s
         try:
             return self._node.ready()[0]
         except HaError:
             return True
 
     def _find_cause(self) -> str | None:
-        """Return why this member cannot produce the next block, if that is known."""
+        """Return why this member cannot produce the next block, if that is known.
+
+        The chain has stopped, so the tolerated lag does not depend on the block time.
+        """
         height, chain_height = self._heights
-        if chain_height > height + MAX_LAG:
+        if chain_height > height + MAX_LAG_BLOCKS:
             return f"its node is at height {height} of {chain_height}"
         if self._execution:
             try:
                 client_height = int(self._execution.block(None)["height"])
             except HaError:
                 return "its execution client does not respond"
-            if client_height < chain_height - MAX_LAG:
+            if client_height < chain_height - MAX_LAG_BLOCKS:
                 return f"its execution client is at height {client_height} of {chain_height}"
         return None
 

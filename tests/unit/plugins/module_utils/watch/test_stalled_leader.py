@@ -35,14 +35,14 @@ class FakeMember:
             raise RpcError("refused", "down")
         return {"is_leader": self.leads, "node_id": self.node_id}
 
-    def state(self):
-        return {"height": self.height(self.clock.now) if callable(self.height) else self.height}
+    def poll_height(self):
+        return self.height(self.clock.now) if callable(self.height) else self.height
 
     def ready(self):
         return self.is_lazy, "UNREADY: aggregator not producing blocks at expected rate"
 
     def p2p_head(self):
-        return {"height": max(self.chain, self.state()["height"]), "hash": None}
+        return {"height": max(self.chain, self.poll_height()), "hash": None}
 
     def block(self, _height):
         if self.client is None:
@@ -67,7 +67,7 @@ def run_monitor(fake_clock, monkeypatch):
         indexes.update(others or {})
         cluster = Cluster("node-1", list(indexes), 1.0)
         monitor = StalledLeaderMonitor(
-            cluster, member, member if has_client else None, fake_clock, successors=successors
+            cluster, member, member if has_client else None, fake_clock, successors=successors, is_lazy=member.is_lazy
         )
         while fake_clock.now < seconds:
             monitor.poll()
@@ -100,6 +100,12 @@ def test_a_stalled_leader_transfers_leadership(run_monitor, fake_clock, change, 
 )
 def test_any_other_member_is_left_alone(run_monitor, fake_clock, change):
     assert run_monitor(FakeMember(fake_clock, **change), 600, has_client="client" in change) == []
+
+
+def test_a_stalled_leader_is_replaced_although_it_reports_that_it_is_ready(run_monitor, fake_clock):
+    member = FakeMember(fake_clock)
+    member.ready = lambda: (True, "READY")
+    assert run_monitor(member, 9)
 
 
 def test_an_idle_lazy_chain_is_left_alone(run_monitor, fake_clock):
@@ -187,8 +193,8 @@ class ChainMember:
     def raft_node(self):
         return {"is_leader": self.chain.leader == self.name, "node_id": self.name}
 
-    def state(self):
-        return {"height": self.chain.height}
+    def poll_height(self):
+        return self.chain.height
 
     def ready(self):
         return self.chain.clock.now - self.chain.produced_at < 5, ""
@@ -238,3 +244,17 @@ def test_a_member_with_a_frozen_client_never_leads_for_long(fake_clock, monkeypa
         chain.run(30)
         chain.elect("node-2")
         assert chain.run(8) > 0
+
+
+@pytest.mark.parametrize("blocks", [0, 3])
+@pytest.mark.parametrize("outage_s", [110, 3600])
+def test_an_outage_gives_the_next_stalled_leader_no_more_time(fake_clock, monkeypatch, outage_s, blocks):
+    chain = Chain(fake_clock, monkeypatch, 1, frozen=("", "node-2"))
+    monkeypatch.setattr(ChainMember, "block", lambda self, _height: {"height": self.chain.height})
+    chain.run(10)
+    chain.leader = ""
+    chain.run(outage_s)
+    chain.elect("node-1")
+    assert chain.run(blocks + 1.5) == blocks
+    chain.elect("node-2")
+    assert chain.run(12) > 0
