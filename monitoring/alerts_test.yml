@@ -45,6 +45,7 @@ tests:
       - {eval_time: 9m, alertname: EvnodeSecondBlock}
       - {eval_time: 9m, alertname: EvnodeUnguarded}
       - {eval_time: 9m, alertname: EvnodeGuardCannotReadLog}
+      - {eval_time: 9m, alertname: EvnodeServiceError}
       - {eval_time: 9m, alertname: EvnodeNoMargin}
       - {eval_time: 9m, alertname: EvnodeMemberDown}
       - {eval_time: 9m, alertname: EvnodeMemberLags}
@@ -94,6 +95,19 @@ tests:
             exp_annotations:
               summary: "The guard on node-2 cannot read the Raft log, so it could double-sign if elected"
               runbook_url: docs/troubleshoot/alerts.md#evnodeguardcannotreadlog
+  - name: a duty of one service has failed
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_service_failed_duties{chain_id="c", instance="node-1", service="watch"}', values: 0x20}
+      - {series: 'evnode_ha_service_failed_duties{chain_id="c", instance="node-1", service="guard"}', values: 1x20}
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: EvnodeServiceError
+        exp_alerts:
+          - exp_labels: {severity: ticket, chain_id: c, instance: node-1, service: guard}
+            exp_annotations:
+              summary: "A duty of the guard service on node-1 failed with an error"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeserviceerror
   - name: block production has stopped
     interval: 15s
     input_series:

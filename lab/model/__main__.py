@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from lab.model import first_block, leases, next_leader, outage
+from lab.model import first_block, leases, next_leader, outage, raft_files
 from lab.model.handover import Handover
 from lab.model.search import SearchResult, search
 
@@ -130,6 +130,10 @@ def main(argv: Sequence[str] | None = None) -> int:
         is_broken = any(member.is_broken for member in start_state.members)
         print(report(f"{guard.__doc__}{' One member is broken.' * is_broken}", after, 0.0), flush=True)
         as_expected = as_expected and after.complete is (guard is next_leader.guarded)
+    for reads in (raft_files.READ_ORDER, *raft_files.WRONG_ORDERS):
+        read = search(raft_files.State(reads), raft_files.successors, raft_files.violated, raft_files.end)
+        print(report(f"The guard reads {', then '.join(reads)}.", read, 0.0), flush=True)
+        as_expected = as_expected and read.complete is (reads == raft_files.READ_ORDER)
     return 0 if as_expected else 1
 
 

@@ -178,8 +178,9 @@ status:
       timestamp).
     - On a cluster member, C(crashes) is the number of crashes in a row if the node is in a crash loop, and otherwise
       V(0). C(stored_height) is C(height), or the last one that the guard has seen if the node does not respond.
-      C(logged_height) is the highest block in the Raft log. It is read with O(store_timeout), and with O(health=true)
-      if the node has no recent block.
+      C(logged_height) is the highest block in the Raft log and its snapshots. It is read with O(store_timeout), and
+      with O(health=true) if the node has no recent block. If one of these files is unreadable, C(min_logged_height) has
+      the highest block in the others instead.
     - C(strays) lists node processes that do not belong to O(unit). Each has C(pid), C(program), C(started_by), C(home),
       C(chain_id), C(aggregator) (whether it produces blocks), C(runs_as) (V(unit), V(container) or V(process)), C(user)
       and C(may_sign) (whether that user can access the signer). The first three that may produce blocks also have
@@ -189,7 +190,7 @@ status:
       C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
       C(protection) (V(raft-firewall), V(raft-accounts), V(store-link), V(dead-connections), V(guard),
-      V(guard-raft-log), V(store-flush)
+      V(guard-raft-log), V(store-flush), V(service-duties)
       or V(watch)), C(reason) and C(remedy).
     - If O(details=true), C(services) has the version of each of the collection's services that runs on a member.
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If

@@ -65,8 +65,9 @@ def main(arguments: t.Sequence[str]) -> int:
     watchdog.start()
     unit, previous = arguments[0], None
     variables: dict[str, str | None] = {}
-    while True:
-        watchdog.heartbeat("DA probe")
+
+    def probe() -> None:
+        nonlocal variables, previous
         variables = read_proxy_variables(unit) or variables
         try:
             access = da_client.probe(read_da_settings(unit).with_proxy(variables))
@@ -78,4 +79,7 @@ def main(arguments: t.Sequence[str]) -> int:
             details = filter(None, (access["result"], access["node"], access["reason"]))
             logger.log(level, "DA access: %s", ": ".join(details))
         previous = access["result"]
+
+    while True:
+        watchdog.run_once("DA probe", probe)
         time.sleep(POLL_INTERVAL_S)

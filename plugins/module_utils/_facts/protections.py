@@ -14,12 +14,13 @@ from .._member import guard_state
 from .._member.store import Store, operator_path
 from .._system import systemd, tools
 from .._system.as_account import Account
+from .._system.duties import read_failed_duties
 from .._system.files import read_bytes, read_link
 from .._system.nftables import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
-from .._system.service_names import GUARD, WATCH, service_unit
+from .._system.service_names import DAEMONS, GUARD, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .._types.mode import Mode
 from .kernel import can_destroy_sockets
@@ -48,6 +49,7 @@ def find_missing(
         "guard-raft-log": _guard_raft_log_problem(unit),
         "store-flush": _store_flush_problem(unit),
         "watch": _service_problem(service_unit(WATCH, unit), run, may_be_disabled=True),
+        "service-duties": _failed_duties_problem(unit),
     }
     return [{"protection": name, **problem._asdict()} for name, problem in problems.items() if problem]
 
@@ -160,6 +162,19 @@ def _store_flush_problem(unit: str) -> Problem | None:
     if not status or not status.flush_error:
         return None
     return Problem(status.flush_error, "check the disk, and that the node's account can read that path")
+
+
+def _failed_duties_problem(unit: str) -> Problem | None:
+    failures = [
+        f"the {duty} in {service_unit(kind, unit)} failed with {error}"
+        for kind in DAEMONS
+        for duty, error in (read_failed_duties(kind, unit) or {}).items()
+    ]
+    if not failures:
+        return None
+    return Problem(
+        "; ".join(failures), "read that service's journal, and see docs/troubleshoot/alerts.md#evnodeserviceerror"
+    )
 
 
 def _install_remedy(tool: str) -> str:

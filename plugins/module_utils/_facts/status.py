@@ -185,7 +185,7 @@ def collect(
     status, unit = reading.status, str(query.unit)
     if query.store_timeout is not None and is_full:
         try:
-            status["logged_height"] = seal.highest_block(STATE_DIR, unit)
+            status["logged_height"] = _read_logged_height(unit, status)
             _wait_for_height(query, status["logged_height"], runner)
         except _EXPECTED_ERRORS as exc:
             reading.reasons["logged_height"] = _describe_error(exc)
@@ -266,6 +266,15 @@ def _read_node(reading: _Reading, query: StatusQuery, total: float, sleep: Calla
     return heights
 
 
+def _read_logged_height(unit: str, status: dict[str, t.Any]) -> int:
+    """Raise HaError if one of Raft's files is unreadable, but keep what the others prove."""
+    height, error = seal.highest_block(STATE_DIR, unit)
+    if error:
+        status["min_logged_height"] = height
+        raise HaError(error)
+    return height
+
+
 def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent: bool) -> None:
     """Read the node's unit, and what else runs on its host."""
     status, unit = reading.status, str(query.unit)
@@ -275,7 +284,7 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
         reading.read("maintenance", lambda: read_maintenance(unit))
         # Reading the whole log takes long, and tells nothing while blocks arrive.
         if query.health and not _has_recent_block(status):
-            reading.read("logged_height", lambda: seal.highest_block(STATE_DIR, unit))
+            reading.read("logged_height", lambda: _read_logged_height(unit, status))
         if query.protections:
             reading.read("missing_protections", lambda: protections.find_missing(unit, run=run))
         if query.details:

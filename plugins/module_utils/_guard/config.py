@@ -6,10 +6,13 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 
+from .._system.files import read_link
 from .._system.host_port import port_number
 from .._system.trusted_path import TrustedPath
+from .._types.mode import Mode
 
 
 class GuardConfig(t.NamedTuple):
@@ -38,3 +41,6 @@ class GuardConfig(t.NamedTuple):
     @property
     def rpc_port(self) -> int:
         return port_number(self.rpc_address)
+
+    def is_raft_mode(self) -> bool:
+        return os.path.basename(read_link(self.mode_link) or "") == Mode.RAFT

@@ -9,6 +9,7 @@ It runs as the node's account, and listens on no port. The node does not depend 
 
 from __future__ import annotations
 
+import concurrent.futures
 import json
 import os
 import threading
@@ -17,7 +18,7 @@ import typing as t
 from .._member import successor
 from .._system.daemon import Watchdog, start_logging
 from .._system.wait import SYSTEM_CLOCK
-from . import early_start, follower_role, hung_shutdown, raft_log_check
+from . import early_start, follower_role, hung_shutdown, node_queries, raft_log_check, silent_raft
 from .config import GuardConfig
 from .kill_check import KillCheck
 from .leader_check import LeaderCheck
@@ -36,33 +37,35 @@ def main(arguments: t.Sequence[str]) -> int:
     watchdog, process = Watchdog(_HANG_TIMEOUT_S), NodeProcess(config.raft_port, config.service)
     log, successors = LogReader(config), successor.Successors(config.others, config.watch_port)
     role = follower_role.FollowerRole(config.rpc_address, lambda: log.tail)
-    leader_check = LeaderCheck(config, log, role, successors, process)
+    pool = concurrent.futures.ThreadPoolExecutor(4 * node_queries.MAX_PENDING)  # two ports, in two terms
+    catch = watchdog.errors.catch("query of the node")
+    leader_check = LeaderCheck(config, log, role, successors, process, submit=lambda query: pool.submit(catch(query)))
     kill_check = KillCheck(config.raft_port, process.find_killable, config.directory)
     shutdown_monitor = hung_shutdown.HungShutdownMonitor(config.rpc_port, process)
+    raft_monitor = silent_raft.SilentRaftMonitor(config, process, lambda: log.tail.last_index)
     flush = StoreFlush(config, lambda: log.tail.height)
-    log_check = raft_log_check.RaftLogCheck(config, flush_error=lambda: flush.error)
+    log_check = raft_log_check.RaftLogCheck(config, flush_error=lambda: flush.error, read_error=lambda: log.error)
 
     def poll_forever(name: str, poll: t.Callable[[], None], interval_s: float) -> t.NoReturn:
         while True:
-            watchdog.heartbeat(name)
-            poll()
+            watchdog.run_once(name, poll)
             SYSTEM_CLOCK.sleep(interval_s)
 
-    def check_process() -> None:
-        os.utime(config.directory)
-        shutdown_monitor.poll()
-        kill_check.poll()
-
-    leader_check.poll()
+    watchdog.run_once("leader check", leader_check.poll)
     # These wait for the network or the disk, which must not delay the leader check.
     for loop in (
         ("early start", lambda: early_start.poll(config), early_start.POLL_INTERVAL_S),
         ("Raft log check", log_check.poll, raft_log_check.POLL_INTERVAL_S),
         ("role check", role.poll, follower_role.POLL_INTERVAL_S),
         ("successor check", successors.poll, successor.POLL_INTERVAL_S),
-        ("process check", check_process, hung_shutdown.POLL_INTERVAL_S),
+        ("heartbeat", lambda: os.utime(config.directory), hung_shutdown.POLL_INTERVAL_S),
+        ("shutdown check", shutdown_monitor.poll, hung_shutdown.POLL_INTERVAL_S),
+        ("process check", kill_check.poll, hung_shutdown.POLL_INTERVAL_S),
+        ("Raft port check", raft_monitor.poll, silent_raft.POLL_INTERVAL_S),
         ("store flush", flush.poll, flush.interval_s),
     ):
         threading.Thread(target=poll_forever, args=loop, daemon=True).start()
     watchdog.start()
-    poll_forever("leader check", leader_check.poll, leader_check.interval_s)
+    while True:
+        watchdog.run_once("leader check", leader_check.poll)
+        SYSTEM_CLOCK.sleep(leader_check.interval_s)

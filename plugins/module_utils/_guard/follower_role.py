@@ -31,6 +31,8 @@ if t.TYPE_CHECKING:
 POLL_INTERVAL_S = 0.2
 _RENEWAL_INTERVAL_S = 5.0  # a server closes idle connections
 _TIMEOUT_S = 1.0
+_MAX_AGE_S = _RENEWAL_INTERVAL_S + 2 * _TIMEOUT_S
+"""A firewall that drops the renewal may also drop the end of the old connection."""
 
 
 class FollowerRole:
@@ -41,11 +43,13 @@ class FollowerRole:
         self._read_tail, self._clock = read_tail, clock
         self._lock = threading.Lock()
         self._connection: socket.socket | None = None
-        self._connected_at = 0.0
+        self._connected_at = self._responded_at = 0.0
         self._asked_index = 0  # the last Raft index when the node did not respond as a Raft member
         self._leader_term = 0
 
     def is_active(self) -> bool:
+        if self._clock.monotonic() - self._responded_at > _MAX_AGE_S:
+            return False
         with self._lock:
             # The server sends nothing more, so a readable connection is closed.
             return self._connection is not None and not select.select([self._connection], [], [], 0)[0]
@@ -67,6 +71,8 @@ class FollowerRole:
         except http_client.HttpError as exc:
             if exc.kind in ("refused", "timeout"):
                 return
+        if is_leader is not None:
+            self._responded_at = now
         if is_leader is False:
             with self._lock:
                 self._connection, connections = connections[0], [self._connection] if self._connection else []

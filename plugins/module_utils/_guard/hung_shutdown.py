@@ -53,13 +53,16 @@ class HungShutdownMonitor:
         if not self._listener_pid or elapsed_s < SHUTDOWN_TIMEOUT_S or self._process.find() != self._listener_pid:
             return
         self._listener_pid = 0
-        if self._process.kill():
-            logger.warning(
-                "Killed the node: it closed its RPC port %.0f s ago and hung during shutdown.", SHUTDOWN_TIMEOUT_S
-            )
-        else:
-            logger.error(
-                "ALERT: The node closed its RPC port %.0f s ago and hangs, but could not be killed. Kill its process "
-                "manually, so that systemd restarts it.",
-                SHUTDOWN_TIMEOUT_S,
-            )
+        kill_hung_node(self._process, "closed its RPC port")
+
+
+def kill_hung_node(process: Process, symptom: str) -> None:
+    if process.kill():
+        logger.warning("Killed the node: it %s %.0f s ago and hung.", symptom, SHUTDOWN_TIMEOUT_S)
+    else:
+        logger.error(
+            "ALERT: The node %s %.0f s ago and hangs, but could not be killed. Kill its process manually, so that "
+            "systemd restarts it.",
+            symptom,
+            SHUTDOWN_TIMEOUT_S,
+        )

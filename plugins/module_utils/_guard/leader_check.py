@@ -4,7 +4,7 @@
 
 """Keep a new leader from signing a height that its predecessor has already signed.
 
-Once per term, before the leader's first block, the node's Raft log is compared with its block store. ``rule`` decides
+Once per term, before the leader's first block, Raft's files are compared with the node's block store. ``rule`` decides
 what to do about a missing block. If the node is faster than this check, it is killed after that block.
 """
 
@@ -19,12 +19,12 @@ import typing as t
 
 from .._member.guard_state import CLEARED_TERM, HAS_LED, UNGUARDED_HEIGHT, publish_height
 from .._member.leader_events import ELECTION
-from .._node.raft_probe import RaftPortClosedError, has_leader, has_no_leader, query_member
-from .._node.rpc import NodeClient, RpcError
+from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock
+from .node_queries import TIMEOUT_S, NodeQueries, Submit
 from .peers import Peers
 from .rule import Leadership, Step, next_step
 
@@ -36,16 +36,14 @@ if t.TYPE_CHECKING:
     from .node_process import NodeProcess
 
 _MAX_POLL_INTERVAL_S = 0.05
-_MIN_POLLS_PER_BLOCK = 20
+_MIN_POLLS_PER_BLOCK, _MIN_IDLE_POLLS_PER_BLOCK = 20, 4
+"""While a term is being checked, and while the guard waits for the next one."""
 _NODE_CHECK_DELAY_S = 0.05
 """How long ev-node waits after its election, before it checks its state and takes the leader's role."""
 _NODE_CHECK_DONE, _MIN_NODE_CHECK_S = 0.45, 0.15
 """When after an election ev-node's own check is over: that fraction of a block time, and at least these seconds."""
 _KILL_MARGIN, _MIN_KILL_MARGIN_S = 0.2, 0.06
 """How long before its first possible block the node is killed, in the same two units."""
-_RPC_TIMEOUT = 0.15
-"""Fraction of a block time. Short, because ev-node drops requests when it becomes the leader."""
-_MAX_RPC_TIMEOUT_S = 1.0
 _FOLLOWER_START_S = 0.6
 """How long after an election a member that had no role is a follower. Until then it could not add a missing block."""
 _RECORD = "ended.json"
@@ -62,12 +60,10 @@ class _Term:
     seen_at: float
     idle_at: float
     """The last time at which the node lacked the leader's role. It produces a block time later at the earliest."""
+    node: NodeQueries
     is_done: bool = False
     is_block_checked: bool = False
-    leads: bool = False
-    """Whether the local node is known to be the leader of this term."""
-    height: int | None = None
-    """The node's height, if it has responded in this term."""
+    is_leadership_recorded: bool = False
     pid: int = 0
     indexes: dict[str, int] = dataclasses.field(default_factory=dict)
     """The last Raft index of the other members."""
@@ -86,6 +82,7 @@ class LeaderCheck:
         successors: Successors,
         process: NodeProcess,
         *,
+        submit: Submit,
         peers: Peers | None = None,
         node: NodeClient | None = None,
         clock: Clock = SYSTEM_CLOCK,
@@ -93,21 +90,24 @@ class LeaderCheck:
         self._config, self._log, self._follower_role, self._clock = config, log, follower_role, clock
         self._successors, self._process = successors, process
         self._peers = peers or Peers(config.others)
-        self._timeout_s = min(_MAX_RPC_TIMEOUT_S, _RPC_TIMEOUT * config.block_time_s)
-        self._node = node or NodeClient(config.rpc_address, timeout=self._timeout_s)
-        self.interval_s = min(_MAX_POLL_INTERVAL_S, config.block_time_s / _MIN_POLLS_PER_BLOCK)
-        self._polled_at = -math.inf  # so a term that began before the guard started is at its last moment
-        self._term = _Term(0, 0.0, 0.0, 0.0, is_done=True)
+        self._node, self._submit = node or NodeClient(config.rpc_address, timeout=TIMEOUT_S), submit
+        self._polled_at = self._read_at = -math.inf  # so a term that began before the guard is at its last moment
+        self._term = self._begin_term(0)
+
+    @property
+    def interval_s(self) -> float:
+        is_idle = self._term.is_block_checked if self._log.tail.has_block else self._term.is_done
+        polls = _MIN_IDLE_POLLS_PER_BLOCK if is_idle else _MIN_POLLS_PER_BLOCK
+        return min(_MAX_POLL_INTERVAL_S, self._config.block_time_s / polls)
 
     def poll(self) -> None:
-        """Read the Raft log, and intervene if this node is a new leader that lacks a block."""
-        previous, self._polled_at = self._polled_at, self._clock.monotonic()
-        self._log.poll()
-        tail = self._log.tail
+        """Read Raft's files, and intervene if this node is a new leader that lacks a block."""
+        self._polled_at = self._clock.monotonic()
+        is_read, tail = self._log.poll(), self._log.tail
         if tail.term != self._term.number:
-            self._term = _Term(tail.term, previous, self._polled_at, previous + _NODE_CHECK_DELAY_S)
-            # Without the log, a term that began before the guard started may have had blocks for a long time.
-            self._term.is_done = not tail.term or (previous == -math.inf and self._log.earlier_height is None)
+            self._term = self._begin_term(tail.term)
+        if is_read:
+            self._read_at = self._polled_at
         term = self._term
         if tail.has_block:
             term.is_block_checked = term.is_block_checked or self._check_block(tail.height)
@@ -116,27 +116,38 @@ class LeaderCheck:
             term.indexes.update(self._peers.poll_last_indexes())
             term.is_done = self._check_term()
 
+    def _begin_term(self, number: int) -> _Term:
+        node = NodeQueries(self._config, number, self._node, self._submit, self._clock)
+        idle_at = self._read_at + _NODE_CHECK_DELAY_S
+        return _Term(number, self._read_at, self._polled_at, idle_at, node, is_done=not number)
+
     def _check_term(self) -> bool:
         """Take the next step for a term that has no block yet. Return whether its check is done."""
-        term, logged = self._term, self._log.earlier_height
+        term, logged = self._term, self._log.required_height
         if self._follower_role.is_active():
             term.idle_at = max(term.idle_at, self._polled_at)
-        if term.height is not None and not self._is_node_check_done() and not self._is_last_moment():
-            return False
         if not self._query_node():
             return True
-        if not term.leads or (logged is None and term.height is None):
+        if not self._may_lead():
             return False
+        height = term.node.height
         # A leader that does not report its height may lack any block.
-        lacks_block = None if logged is None else (term.height or 0) < logged
+        lacks_block: bool | None = (height or 0) < logged
+        if self._log.error and not lacks_block:
+            # A term that began before the guard started may have had blocks for a long time.
+            if term.began_at == -math.inf:
+                return True
+            if height is None:
+                return False
+            lacks_block = None
         if lacks_block and not term.pid:
-            term.pid = self._process.find()  # this takes too long for the last moment
+            term.pid = self._process.find()  # this can take too long for the last moment
         step = next_step(
             Leadership(
                 lacks_block,
                 holders=len(self._find_holders()),
                 quorum=(len(self._config.others) + 1) // 2 + 1,
-                is_node_check_done=term.height is not None and self._is_node_check_done(),
+                is_node_check_done=height is not None and self._is_node_check_done(),
                 is_last_moment=self._is_last_moment(),
                 is_transfer_requested=term.is_transfer_requested,
                 has_intervened=lacks_block is None and self._has_intervened(),
@@ -148,12 +159,13 @@ class LeaderCheck:
             return self._handle_unreadable_log(step)
         if step is Step.LEAD:
             return self._clear_term()
-        if term.height is None:
-            reason = f"This member is the leader and does not report its height, so it may lack block {logged}."
+        if height is None:
+            role = "is the leader" if term.node.has_led else "may be the leader"
+            reason = f"This member {role} and does not report its height, so it may lack block {logged}."
         else:
-            reason = f"This member is the leader at height {term.height}, but its Raft log already has block {logged}."
+            reason = f"This member is the leader at height {height}, but its Raft log already has block {logged}."
         if step is Step.KILL:
-            return self._kill(reason, term.height + 1 if term.height else logged or 0)
+            return self._kill(reason, height + 1 if height else logged)
         logger.warning("%s %s%s", ELECTION, reason, self._transfer_leadership())
         return False
 
@@ -176,54 +188,30 @@ class LeaderCheck:
 
     def _query_node(self) -> bool:
         """Update the node's role and height. Return False if it is certain that it does not lead in this term."""
-        term, asked_at = self._term, self._clock.monotonic()
-        try:
-            role = self._node.raft_node()
-            if not role:
-                raise RpcError("empty", "The node closed the connection without a response")
-            if not role["is_leader"] or role["node_id"] != self._config.node_id:
-                return False
-            self._record_leadership()
-            term.height = int(self._node.state()["height"])
-        except HaError as exc:
-            if isinstance(exc, RpcError) and exc.kind == "refused":
-                term.idle_at = max(term.idle_at, asked_at)  # a role begins by opening this port
-            return self._query_raft_port()
-        return True
-
-    def _query_raft_port(self) -> bool:
-        """Like ``_query_node``, for the role only. A process that has exited cannot lead in the same term again."""
-        address, node_id, timeout = self._config.raft_address, self._config.node_id, self._timeout_s
-        try:
-            member = query_member(address, timeout=timeout)
-            if member.node_id != node_id or member.term != self._term.number:
-                return False
-            # Once only, because Raft logs a warning for each pre-vote that it rejects.
-            if not self._term.leads:
-                follows_itself = has_leader(address, node_id, member.address, timeout=timeout)
-                if not follows_itself or has_no_leader(address, node_id, timeout=timeout):
-                    return False
-                self._record_leadership()
-        except HaError as exc:
-            return not isinstance(exc, RaftPortClosedError)
-        return True
-
-    def _record_leadership(self) -> None:
-        if not self._term.leads:
-            self._term.leads = True
+        term = self._term
+        term.node.poll()
+        term.idle_at = max(term.idle_at, term.node.refused_at)
+        if term.node.has_led and not term.is_leadership_recorded:
+            term.is_leadership_recorded = True
             with contextlib.suppress(HaError):
                 write_atomic(join(self._config.directory, HAS_LED), b"", mode=0o644)
+        return not term.node.cannot_lead
+
+    def _may_lead(self) -> bool:
+        """A node that responds on neither port can still produce blocks, so only evidence can clear it."""
+        node = self._term.node
+        return node.has_led or (not self._follower_role.is_active() and node.may_have_won())
 
     def _check_block(self, height: int) -> bool:
         """Kill the leader unless its block is higher than all before its term. Return whether the check is done."""
-        term, logged = self._term, self._log.earlier_height or 0
+        term, logged = self._term, self._log.required_height
         if height > logged:
             if not term.is_done:
                 self._query_node()  # for the record of its leadership
             return self._clear_term()
         if not self._query_node():
             return True
-        if not term.leads:
+        if not self._may_lead():
             return False
         reason = f"This member has signed block {height} as the leader, but its Raft log already had block {logged}."
         term.indexes.update(self._peers.poll_last_indexes())
@@ -252,7 +240,7 @@ class LeaderCheck:
     def _transfer_leadership(self, min_term_age_s: float = 0.0) -> str:
         """Ask a member to start an election, once the term is old enough. Return a sentence for the log, if any."""
         term = self._term
-        successor = self._successors.choose(self._find_holders(), term.height or 0)
+        successor = self._successors.choose(self._find_holders(), term.node.height or 0)
         if not successor:
             return ""
         term.is_transfer_requested = True
@@ -270,7 +258,8 @@ class LeaderCheck:
 
     def _handle_unreadable_log(self, step: Step) -> bool:
         """Transfer leadership or alert, as the step says. Return whether the check is done."""
-        reason, height = "This member is the leader, but its Raft log cannot be read.", (self._term.height or 0) + 1
+        reason = "This member is the leader, but its Raft log cannot be read."
+        height = (self._term.node.height or 0) + 1
         if step is Step.TRANSFER:
             try:
                 # Recorded first, so that a guard that crashes afterwards does not intervene twice.
@@ -288,7 +277,7 @@ class LeaderCheck:
         """Return whether the guard has ended an earlier term at the node's height, or cannot know."""
         try:
             record = json.loads(read_bytes(join(self._config.directory, _RECORD)) or b"{}")
-            is_same_height = bool(record) and record["height"] == (self._term.height or 0) + 1
+            is_same_height = bool(record) and record["height"] == (self._term.node.height or 0) + 1
             return is_same_height and record["terms"] != [self._term.number]
         except (HaError, ValueError, LookupError, TypeError):
             return True

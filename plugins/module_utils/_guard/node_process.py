@@ -21,6 +21,7 @@ from .._system.trusted_path import join
 
 _PARENT, _STARTED = 1, 19
 """Fields of a process's ``stat`` after its name: the parent's PID, and the start time in ticks since boot."""
+_ZOMBIE = "Z"
 
 
 class NodeProcess:
@@ -28,12 +29,12 @@ class NodeProcess:
 
     def __init__(self, port: int, service: str) -> None:
         self._port, self._service = port, service
+        self._found: tuple[int, str | None] = (0, None)  # a PID and its start time, because PIDs are reused
 
     def kill(self, pid: int = 0) -> bool:
         """Kill the node so that systemd restarts it; return False if it was not found or could not be killed.
 
-        ``pid`` is a recent result of ``find``. SIGKILL, because ev-node exits with status 0 on SIGTERM and would stay
-        down.
+        ``pid`` is a recent result of ``find``. SIGKILL, because a node that shuts down can still produce a block.
         """
         return _send_signal(pid or self.find(), signal.SIGKILL)
 
@@ -43,7 +44,19 @@ class NodeProcess:
         return pid if _send_signal(pid, 0) else None
 
     def find(self) -> int:
-        """Return the node's PID, 0 if it was not found."""
+        """Return the node's PID, 0 if it was not found. A known process counts even if it has closed the port."""
+        pid = self.find_known()
+        if not pid:
+            pid = self._search()
+            self._found = pid, _read_start_time(pid)
+        return pid
+
+    def find_known(self) -> int:
+        """Return the last result of ``find`` if that process still runs, otherwise 0. This takes no search."""
+        pid, started = self._found
+        return pid if started and _read_start_time(pid) == started else 0
+
+    def _search(self) -> int:
         sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == self._port]
         for pid, _inode in find_socket_holders([sock.inode for sock in sockets]):
             return pid
@@ -52,6 +65,11 @@ class NodeProcess:
         pid_in_unit = _find_in_unit(self._service)
         # If its open files are visible, it was checked above and does not have the socket.
         return pid_in_unit if pid_in_unit and _hides_open_files(pid_in_unit) else 0
+
+
+def _read_start_time(pid: int) -> str | None:
+    fields = stat_fields(f"/proc/{pid}/stat")
+    return fields[_STARTED] if fields and fields[0] != _ZOMBIE else None
 
 
 def _find_in_unit(service: str) -> int | None:

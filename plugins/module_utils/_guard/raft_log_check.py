@@ -15,6 +15,7 @@ import logging
 import typing as t
 
 from .._member.guard_state import GuardStatus, write_status
+from .._node import raft_snapshots
 from .._node.raft_probe import query_member
 from .._node.raft_store import RaftStoreError, read_tail
 from .._node.rpc import NodeClient
@@ -25,7 +26,7 @@ if t.TYPE_CHECKING:
     from .config import GuardConfig
 
 POLL_INTERVAL_S = 5.0
-MAX_FAILURES = 3  # a log is briefly behind its node after a snapshot, or when a new leader truncates it
+MAX_FAILURES = 3  # a log is briefly behind its node when a new leader truncates it
 
 logger = logging.getLogger(__name__)
 
@@ -38,10 +39,11 @@ class RaftLogCheck:
         config: GuardConfig,
         node: NodeClient | None = None,
         flush_error: t.Callable[[], str | None] = lambda: None,
+        read_error: t.Callable[[], str | None] = lambda: None,
     ) -> None:
-        """``flush_error`` returns the other part of the guard's status."""
+        """``flush_error`` returns the other part of the guard's status, ``read_error`` that of the ``LogReader``."""
         self._config, self._node = config, node or NodeClient(config.rpc_address)
-        self._flush_error = flush_error
+        self._flush_error, self._read_error = flush_error, read_error
         self._failures = 0
         self._error: str | None = None
 
@@ -49,8 +51,7 @@ class RaftLogCheck:
         """Compare the log with the node. While the node does not respond, the previous result stands."""
         with contextlib.suppress(HaError):
             self._record_result(self._find_mismatch())
-        with contextlib.suppress(HaError):
-            write_status(self._config.directory, GuardStatus(VERSION, self._error, self._flush_error()))
+        write_status(self._config.directory, GuardStatus(VERSION, self._error, self._flush_error()))
 
     def _record_result(self, mismatch: str | None) -> None:
         self._failures = self._failures + 1 if mismatch else 0
@@ -76,14 +77,14 @@ class RaftLogCheck:
             newest = read_tail(path)
         except RaftStoreError as exc:
             return exc.message
-        if newest.last_index < member.last_index:
+        if newest.last_index < member.last_index and raft_snapshots.last_index(path) < member.last_index:
             found = f"ends at index {newest.last_index}" if newest.last_index else "is missing or empty"
             return f"{path} {found}, but the node is at Raft index {member.last_index}"
         # A leader stores each block right after logging it. A follower's store can be far ahead or behind.
         max_height = self._query_leader_height()
         if newest.has_block and min_height and max_height and not min_height <= newest.height <= max_height + 1:
             return f"{path} seems to end with block {newest.height}, but the node leads at height {max_height}"
-        return None
+        return self._read_error()
 
     def _query_leader_height(self) -> int | None:
         """Return the node's height if it is the leader."""

@@ -13,14 +13,12 @@ from __future__ import annotations
 import contextlib
 import logging
 import math
-import os
 import typing as t
 
 from .._member.guard_state import STORED_HEIGHT, publish_height
 from .._node.databases import Flusher
 from .._node.rpc import NodeClient
 from .._system.errors import HaError, printable
-from .._system.files import read_link
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 if t.TYPE_CHECKING:
@@ -72,11 +70,11 @@ class StoreFlush:
             return
         self._queried_at = now
         # In a rollback, the handover refuses to commit while any process has the store open.
-        if os.path.basename(read_link(self._config.mode_link) or "") != "raft":
+        if not self._config.is_raft_mode():
             return
         previous, self._height = self._height, None
         with contextlib.suppress(HaError):
-            self._height = int(self._node.state()["height"])
+            self._height = self._node.poll_height()
         if self._height is not None and self._height == previous and not self.error:
             return
         self._flush()

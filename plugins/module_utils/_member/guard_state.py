@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import contextlib
 import json
+import os
 import typing as t
 
 from .._system.errors import HaError, printable
@@ -72,9 +73,19 @@ def read_status(directory: TrustedPath) -> GuardStatus | None:
 
 
 def publish_height(directory: TrustedPath, name: str, height: int) -> None:
-    """Write one of the heights above. A failure must not keep the guard from its job."""
-    with contextlib.suppress(HaError):
-        write_atomic(join(directory, name), str(height).encode(), mode=0o644)
+    """Write one of the heights above, as the guard. A failure must not keep it from its job.
+
+    This runs for each block, so it skips the comparison and the flushes of ``write_atomic``.
+    """
+    temporary = join(directory, f".{name}.new")
+    with contextlib.suppress(OSError):
+        fd = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW | os.O_NONBLOCK, 0o600)
+        try:
+            os.fchmod(fd, 0o644)
+            os.write(fd, str(height).encode())
+        finally:
+            os.close(fd)
+        os.replace(temporary, join(directory, name))
 
 
 def read_height(directory: TrustedPath, name: str) -> int:

@@ -32,6 +32,8 @@ _MAX_NEW_BLOCKS, _NEW_TIMEOUT_S = 1000, 1.0
 """Limits for comparing new blocks in one update."""
 _MAX_OLD_BLOCKS, _OLD_TIMEOUT_S = 200, 0.2
 """The same limits for the blocks from before the first update."""
+_FAST_CHAIN_BLOCKS = 50
+"""An update with this many new blocks compares only this many old ones, to limit its CPU time."""
 _WRITE_INTERVAL_BLOCKS = 100
 _MAX_CONSECUTIVE_MISMATCHES = 10
 """This many mismatches in a row indicate a different header format: earlier versions have more fields."""
@@ -170,7 +172,7 @@ class HistoryRecord:
         """Compare the new blocks and some old ones. Return why the record cannot be written, or an empty string."""
         try:
             self._compare()
-        except (HaError, ValueError, KeyError, TypeError, AttributeError):
+        except HaError:
             return ""  # the node is down, which the member's status already shows
         if not self._path or self.history is None or not _is_worth_writing(self.history, self._written):
             return ""
@@ -186,10 +188,12 @@ class HistoryRecord:
 
     def _compare(self) -> None:
         height = max(self._node.state()["height"], 1)
+        new_blocks = max(height - self.history.highest, 0) if self.history else 0
+        old_blocks = _MAX_OLD_BLOCKS if new_blocks < _FAST_CHAIN_BLOCKS else _FAST_CHAIN_BLOCKS
         self.history = extend(self._node, height, self.history, max_blocks=_MAX_NEW_BLOCKS, timeout=_NEW_TIMEOUT_S)
         if self.history and self.history.lowest != self._oldest:
             before = self.history.lowest
-            self.history = extend_back(self._node, self.history, max_blocks=_MAX_OLD_BLOCKS, timeout=_OLD_TIMEOUT_S)
+            self.history = extend_back(self._node, self.history, max_blocks=old_blocks, timeout=_OLD_TIMEOUT_S)
             if self.history.lowest == before:
                 self._oldest = before
 

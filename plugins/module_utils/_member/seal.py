@@ -13,7 +13,7 @@ import json
 import os
 import typing as t
 
-from .._node import raft_store
+from .._node import raft_snapshots
 from .._node.raft_store import LOG, STABLE, holds_blocks
 from .._system import as_account, journal
 from .._system import files as _files
@@ -72,20 +72,13 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
 
 
 def newest_block(state_dir: TrustedPath, unit: str) -> int:
-    """Return the newest block in the Raft log of this member, which must be stopped or out of its cluster."""
-    return as_account.with_account(*_locate_log(state_dir, unit), raft_store.newest_block)
+    """Return the newest block in the Raft files of this member, which must be stopped or out of its cluster."""
+    return as_account.with_account(*_locate_log(state_dir, unit), raft_snapshots.newest_block)
 
 
-def highest_block(state_dir: TrustedPath, unit: str) -> int:
-    """Return the highest block in the Raft log of this member, which may be running; 0 if it never had one."""
-
-    def read(log: TrustedPath) -> int:
-        height = raft_store.highest_block(log)
-        if not height and raft_store.snapshots(os.path.dirname(log)):
-            raise SealError(f"{log} has no block, but a snapshot next to it may have one")
-        return height
-
-    return as_account.with_account(*_locate_log(state_dir, unit), read)
+def highest_block(state_dir: TrustedPath, unit: str) -> raft_snapshots.Proof:
+    """Return the highest block in the Raft files of this member, which may be running; 0 if it never had one."""
+    return raft_snapshots.Proof(*as_account.with_account(*_locate_log(state_dir, unit), raft_snapshots.highest_block))
 
 
 def _locate_log(state_dir: TrustedPath, unit: str) -> tuple[as_account.Account, str]:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read a member's Raft directory: the last index and newest block of the log, and any snapshots.
+"""Read a member's Raft log and its last vote. Raft may know further blocks from ``raft_snapshots``.
 
 The log is a bbolt file and may be large, so only the pages that lead to the newest entries are read. The node may be
 running: nothing is locked, and a read that overlaps with a write is repeated.
@@ -10,13 +10,12 @@ running: nothing is locked, and a read that overlaps with a write is repeated.
 from __future__ import annotations
 
 import contextlib
-import math
+import functools
 import os
 import re
 import struct
-import time
 import typing as t
-from collections.abc import Iterator, Mapping
+from collections.abc import Container, Iterator
 
 from .._system.errors import HaError
 from .._system.files import FileError, open_regular
@@ -46,13 +45,10 @@ _TIME = re.compile(  # the height is followed by two DA heights and the hash
 _TERM = re.compile(rb"\xa4Term(?:([\x00-\x7f])|\xcc(.)|\xcd(..)|\xce(.{4})|\xcf(.{8}))\xa4Type.\Z", re.DOTALL)
 _MAX_TERM_BYTES = 32
 _ATTEMPTS = 5
-_TICKS_NS = 50_000_000
-"""Several clock ticks on any kernel."""
-_HEIGHT = re.compile(
-    rb"\xa4Data(?:[\xa0-\xbf]|[\xc4\xd9].|[\xc5\xda]..|[\xc6\xdb]....)"
-    rb"(?:\x08(?P<varint>[\x80-\xff]{0,9}[\x00-\x7f])|\{\"height\":(?P<json>\d{1,20}))",
-    re.DOTALL,
-)
+_BLOCK = re.compile(rb"\x08(?P<varint>[\x80-\xff]{0,9}[\x00-\x7f])|\{\"height\":(?P<json>\d{1,20})")
+_DATA = re.compile(rb"\xa4Data(?:[\xa0-\xbf]|[\xc4\xd9].|[\xc5\xda]..|[\xc6\xdb]....)", re.DOTALL)
+RECENT_ENTRIES = 64
+"""More entries than a new leader truncates: each term has one uncommitted entry at a time."""
 
 
 class RaftStoreError(HaError):
@@ -61,6 +57,15 @@ class RaftStoreError(HaError):
 
 class LogBusyError(RaftStoreError):
     """The node has written to the log during every attempt to read it. The log itself may be fine."""
+
+
+class Entry(t.NamedTuple):
+    """A log entry. In one cluster, its index and term identify it and all entries before it."""
+
+    log_index: int
+    term: int
+    height: int
+    """0 if it is not a block."""
 
 
 class LogTail(t.NamedTuple):
@@ -74,6 +79,21 @@ class LogTail(t.NamedTuple):
     """Whether the newest term has a block. If so, ``first_index`` is unknown."""
     height: int = 0
     """Height of the newest block; 0 if the log has none."""
+
+    def after(self, entry: Entry) -> LogTail:
+        """Return the tail after this entry has been appended."""
+        if entry.height:
+            return LogTail(entry.term, 0, entry.log_index, True, entry.height)
+        if entry.term != self.term:
+            return LogTail(entry.term, entry.log_index, entry.log_index, False, self.height)
+        return self._replace(last_index=entry.log_index)
+
+
+class Scan(t.NamedTuple):
+    """Log entries, oldest first. ``error``: why those before them could not be read."""
+
+    entries: list[Entry]
+    error: str | None = None
 
 
 def last_index(path: TrustedPath) -> int:
@@ -98,49 +118,67 @@ def read_tail(path: TrustedPath) -> LogTail:
 
     Raises LogBusyError if the node writes faster than the log can be read.
     """
-    for _attempt in range(_ATTEMPTS):
-        before = last_transaction(path)
-        try:
-            newest = _read_tail(path)
-        except RaftStoreError:
-            # A page that was overwritten during the read looks corrupt.
-            if last_transaction(path) == before:
-                raise
-            continue
-        if last_transaction(path) == before:
-            return newest
-    raise LogBusyError(f"{path} changed during each of {_ATTEMPTS} reads")
+    entries, error = scan(path, until_block=True)
+    if error:
+        raise RaftStoreError(error)
+    return functools.reduce(LogTail.after, entries, LogTail())
 
 
-def highest_block(path: TrustedPath, before_term: float = math.inf, known: Mapping[int, int] | None = None) -> int:
-    """Return the greatest block height in the terms before ``before_term``, committed or not; 0 if there is none.
+def scan(path: TrustedPath, known: Container[Entry] = (), *, until_block: bool = False) -> Scan:
+    """Read a log backwards, up to and including a ``known`` entry, or the newest block.
 
-    That is not the newest block if a leader has signed a height again. ``known`` has earlier results by their
-    ``before_term``, at which the scan ends. They survive a truncation, because in one cluster the same entries precede
-    a term in every log, and within a term the heights only rise.
+    Beyond the ``RECENT_ENTRIES``, a term's entries before its last block are left out, because within a term the
+    heights only rise. Raises LogBusyError like ``read_tail``.
     """
+    failures = set()
     for _attempt in range(_ATTEMPTS):
-        before = last_transaction(path)
+        entries: list[Entry] = []
+        before = entry = None
         try:
-            return _scan_highest_block(path, before_term, known or {})
-        except RaftStoreError:
-            if last_transaction(path) == before:
-                raise
+            before = last_transaction(path)
+            for entry in _parse_newest_first(path, before):
+                is_last = entry in known or (until_block and entry.height)
+                is_covered = len(entries) >= RECENT_ENTRIES and entries[-1].height and entries[-1].term == entry.term
+                if is_last or not is_covered:
+                    entries.append(entry)
+                if is_last:
+                    break
+        except RaftStoreError as exc:
+            # A page that was overwritten during the read looks corrupt, but not twice at the same entry.
+            if before is None or (entry and entry in failures) or last_transaction(path) == before:
+                return Scan(entries[::-1], exc.message)
+            failures.add(entry)
+        else:
+            return Scan(entries[::-1])
     raise LogBusyError(f"{path} changed during each of {_ATTEMPTS} reads")
 
 
-def _scan_highest_block(path: TrustedPath, before_term: float, known: Mapping[int, int]) -> int:
-    """A long scan overlaps with writes. A page that the node has reused meanwhile breaks the order of the indexes."""
-    highest, previous_key = 0, None
+def _parse_newest_first(path: TrustedPath, transaction: int) -> Iterator[Entry]:
+    """An append replaces only the pages that lead to the newest entry, so a long scan may overlap with later ones.
+
+    A page that was freed by a compaction and reused meanwhile breaks the order of the indexes.
+    """
+    previous_key = None
     for key, entry in _read_newest_first(path):
+        if previous_key is None and last_transaction(path) != transaction:
+            raise RaftStoreError(f"{path} changed during the read")
         if previous_key is not None and key >= previous_key:
             raise RaftStoreError(f"{path} has entries that are out of order")
         previous_key = key
-        if entry.endswith(_COMMAND) and (term := _parse_term(path, entry)) < before_term:
-            highest = max(highest, _parse_height(path, entry))
-            if term in known:
-                return max(highest, known[term])
-    return highest
+        height = _parse_height(path, entry) if entry.endswith(_COMMAND) else 0
+        yield Entry(int.from_bytes(key, "big"), _parse_term(path, entry), height)
+    if previous_key is None and last_transaction(path) != transaction:
+        raise RaftStoreError(f"{path} changed during the read")
+
+
+def read_vote(path: TrustedPath) -> tuple[int, str]:
+    """Return the term of the last vote in a ``raft-stable.db``, and the candidate's address; 0 if it has no vote."""
+    with _open_log(path) as stable:
+        values = dict(_read_entries(stable.fileno(), b"conf")) if stable else {}
+    if b"CurrentTerm" not in values:
+        raise RaftStoreError(f"{path} is missing or has no Raft term")
+    candidate = values.get(b"LastVoteCand", b"").decode(errors="replace")
+    return int.from_bytes(values.get(b"LastVoteTerm", b""), "big"), candidate
 
 
 def last_transaction(path: TrustedPath) -> int:
@@ -153,33 +191,21 @@ def last_transaction(path: TrustedPath) -> int:
         return _read_meta(os.pread(log.fileno(), _MAX_META_END, 0))[2] if log else 0
 
 
-def last_write(path: str) -> tuple[int, int, int] | None:
-    """Return the inode, size and mtime of a ``raft-log.db``, as a cheap change marker for frequent polling.
+def read_change_marker(path: TrustedPath) -> tuple[int, bytes] | None:
+    """Return a log's inode and the start of both meta pages, which every transaction changes; None after an error.
 
-    Returns None if the file was written just now, because writes within one kernel tick get the same mtime.
+    This is for frequent polling with the node's own privileges, and validates nothing.
     """
-    try:
-        status = os.stat(path)
-    except OSError:
-        return None
-    is_recent = abs(time.time_ns() - status.st_mtime_ns) < _TICKS_NS
-    return None if is_recent else (status.st_ino, status.st_size, status.st_mtime_ns)
-
-
-def _read_tail(path: TrustedPath) -> LogTail:
-    newest = LogTail()
-    for key, entry in _read_newest_first(path):
-        index, term = int.from_bytes(key, "big"), _parse_term(path, entry)
-        if not newest.term:
-            newest = LogTail(term, index, index)
-        is_block = entry.endswith(_COMMAND)
-        if term == newest.term:
-            newest = newest._replace(first_index=index)
-            if is_block:
-                return newest._replace(first_index=0, has_block=True, height=_parse_height(path, entry))
-        elif is_block:
-            return newest._replace(height=_parse_height(path, entry))
-    return newest
+    with contextlib.suppress(OSError, struct.error):
+        fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY)
+        try:
+            first = os.pread(fd, _PAGE.size + _META.size, 0)
+            magic, _version, size = _META.unpack_from(first, _PAGE.size)[:3]
+            if magic == _MAGIC:
+                return os.fstat(fd).st_ino, first + os.pread(fd, len(first), size)
+        finally:
+            os.close(fd)
+    return None
 
 
 def _parse_term(path: str, entry: bytes) -> int:
@@ -190,9 +216,18 @@ def _parse_term(path: str, entry: bytes) -> int:
 
 
 def _parse_height(path: str, entry: bytes) -> int:
-    match = _HEIGHT.search(entry)
-    if not match:
+    data = _DATA.search(entry)
+    height = parse_block_height(entry, data.end()) if data else None
+    if height is None:
         raise RaftStoreError(f"{path} has an entry that is not an ev-node block")
+    return height
+
+
+def parse_block_height(data: bytes, start: int = 0) -> int | None:
+    """Return the height of the block that begins at ``start``; None if no block does."""
+    match = _BLOCK.match(data, start)
+    if not match:
+        return None
     return int(match["json"]) if match["json"] else _varint(match["varint"])
 
 
@@ -227,7 +262,7 @@ def _read_newest_first(path: TrustedPath) -> Iterator[tuple[bytes, bytes]]:
     # pylint: disable-next=contextmanager-generator-missing-cleanup
     with _open_log(path) as log:
         if log:
-            yield from _read_entries(log.fileno())
+            yield from _read_entries(log.fileno(), b"logs")
 
 
 @contextlib.contextmanager
@@ -242,10 +277,10 @@ def _open_log(path: TrustedPath) -> Iterator[t.BinaryIO | None]:
         raise RaftStoreError(f"{path} is not a readable Raft log: {exc}") from exc
 
 
-def _read_entries(fd: int) -> Iterator[tuple[bytes, bytes]]:
+def _read_entries(fd: int, bucket_name: bytes) -> Iterator[tuple[bytes, bytes]]:
     size, root, _transaction = _read_meta(os.pread(fd, _MAX_META_END, 0))
     visited: set[int] = set()
-    bucket = next((value for key, value in _walk_leaves(fd, size, root, 0, visited) if key == b"logs"), None)
+    bucket = next((value for key, value in _walk_leaves(fd, size, root, 0, visited) if key == bucket_name), None)
     if bucket is None:
         return
     (page, _sequence) = _BUCKET.unpack_from(bucket)

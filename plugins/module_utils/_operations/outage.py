@@ -20,7 +20,8 @@ from .._member.incomplete_copy import checkpoint_service, marker_path
 from .._member.maintenance import drop_in_path
 from .._member.raft_record import highest_indexes
 from .._member.seal import record_path
-from .._node.raft_store import LOG, last_index
+from .._node.raft_snapshots import last_index
+from .._node.raft_store import LOG
 from .._system import systemd
 from .._system.as_account import Account, with_account
 from .._system.files import read_bytes
@@ -54,7 +55,7 @@ def report(
 
 
 def _last_raft_index(unit: str, state_dir: TrustedPath) -> int:
-    """Return the last index of the Raft log, 0 if it is missing or contains only the membership."""
+    """Return the last index of the Raft log or its snapshot, 0 if the log is missing or has only the membership."""
     try:
         record = json.loads(read_bytes(record_path(state_dir, unit)) or b"")
         log, owner = os.path.join(record["raft_dir"], LOG), Account(*record["owner"])

@@ -22,7 +22,7 @@ from .._system.host_port import join_address
 from .._system.packed import pack
 from .._system.paths import FIRST_DROP_IN
 from .._system.procfs import listening_sockets
-from .._system.service_names import WATCH, watch_user
+from .._system.service_names import WATCH, service_name, watch_user
 from .._system.trusted_path import join, parent
 from .._system.wait import wait_until
 from . import install
@@ -79,6 +79,7 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
         *([("User", user)] if user else []),
         ("DynamicUser", "yes"),  # also with a fixed account, for its sandbox and the path of the state directory
         ("StateDirectory", state_directory(member.unit)),
+        ("RuntimeDirectory", service_name(WATCH, member.unit)),
         ("RestartSec", "2"),
         ("MemoryMax", "256M"),
     ]

@@ -12,7 +12,9 @@ import os
 import socket
 import sys
 import threading
+from collections.abc import Callable
 
+from .duties import DutyErrors
 from .procfs import stat_fields
 from .wait import SYSTEM_CLOCK, Clock
 
@@ -59,12 +61,19 @@ class Watchdog:
         self._loops: dict[str, tuple[int, float]] = {}
         """By name of the loop, its thread ID and the time of its last heartbeat."""
         self._disk_wait_at: dict[str, float] = {}
+        self.errors = DutyErrors(clock)
         # Removed from the environment, because child processes must not report for this one.
         self._address = os.environ.pop("NOTIFY_SOCKET", None)
 
     def heartbeat(self, loop: str) -> None:
         """Record that a loop begins an iteration, in the thread that runs this iteration."""
         self._loops[loop] = threading.get_native_id(), self._clock.monotonic()
+
+    def run_once(self, loop: str, poll: Callable[[], object]) -> None:
+        """Run one iteration of a loop, which continues even if this one fails."""
+        self.heartbeat(loop)
+        with self.errors.catch(loop):
+            poll()
 
     def start(self) -> None:
         """Report readiness and the version to systemd, and ping its watchdog from now on."""
@@ -86,7 +95,9 @@ class Watchdog:
 
     def _run(self) -> None:
         while True:
-            self.poll()
+            with self.errors.catch("watchdog"):
+                self.poll()
+            self.errors.publish()
             self._clock.sleep(_PING_INTERVAL_S)
 
     def _notify(self, message: str) -> None:

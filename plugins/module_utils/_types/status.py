@@ -122,6 +122,7 @@ class Status(_StatusRequired, total=False):
     maintenance: Maintenance
     last_error: str | None
     is_replaying: bool
+    min_logged_height: int
     disk: DiskSpace | None
     member_units: t.Sequence[str]
     leader_events: t.Sequence[LeaderEvent]

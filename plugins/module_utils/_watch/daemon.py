@@ -51,12 +51,8 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     watchdog = Watchdog(_HANG_TIMEOUT_S)
 
     async def poll_forever(name: str, poll: t.Callable[[], None], interval_s: float) -> None:
-        def poll_once() -> None:
-            watchdog.heartbeat(name)
-            poll()
-
         while True:
-            await asyncio.get_running_loop().run_in_executor(None, poll_once)
+            await asyncio.get_running_loop().run_in_executor(None, watchdog.run_once, name, poll)
             await asyncio.sleep(interval_s)
 
     # Before the port is opened: the installer has a better error for a port that is in use than systemctl.
@@ -64,7 +60,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     history = HistoryRecord(NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S), state_directory)
     tasks: list[t.Awaitable[None]] = []
     for port in filter(None, (config.port, config.previous_port)):
-        server = await HttpServer(config._replace(port=port), history).start()
+        server = await HttpServer(config._replace(port=port), history, watchdog.errors).start()
         tasks.append(server.serve_forever())
     tasks.append(poll_forever("orphaned block check", _log_new_errors(history.update), _RECORD_INTERVAL_S))
     if config.cluster:
@@ -72,7 +68,9 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
         client = ExecutionClient(config.execution_rpc, timeout=_RPC_TIMEOUT_S) if config.execution_rpc else None
         node = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S)
         successors = successor.Successors(cluster.others, config.port)
-        monitor = stalled_leader.StalledLeaderMonitor(cluster, node, client, successors=successors)
+        monitor = stalled_leader.StalledLeaderMonitor(
+            cluster, node, client, successors=successors, is_lazy=config.is_lazy
+        )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
         tasks.append(poll_forever("stalled leader check", monitor.poll, stalled_leader.POLL_INTERVAL_S))
         if config.raft_logs:

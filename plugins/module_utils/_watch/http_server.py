@@ -18,8 +18,10 @@ import typing as t
 
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
 from .._member.history import HistoryRecord
-from .._member.successor import IN_SYNC_ROUTE, MAX_LAG
+from .._member.successor import IN_SYNC_ROUTE
+from .._node.lag import max_lag
 from .._node.rpc import NodeClient
+from .._system.duties import DutyErrors
 from .._system.errors import HaError
 from .config import WatchConfig
 from .leader import LeaderRoute
@@ -40,7 +42,10 @@ class HttpServer:
     balancer takes milliseconds, so an old connection is an idle one.
     """
 
-    def __init__(self, config: WatchConfig, record: HistoryRecord | None = None) -> None:
+    def __init__(
+        self, config: WatchConfig, record: HistoryRecord | None = None, errors: DutyErrors | None = None
+    ) -> None:
+        self._errors = errors or DutyErrors()
         self._config, leader = config, LeaderRoute(config)
         self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
             "/leader": lambda: (200, "leader\n") if leader.accepts_clients() else (503, "not the leader\n"),
@@ -103,16 +108,22 @@ class HttpServer:
         loop = asyncio.get_running_loop()
         created_at, response = self._cache.get(path, (-math.inf, None))
         if response is None or (response.done() and loop.time() - created_at > _CACHE_S):
-            response = loop.run_in_executor(self._workers, self._routes[path])
+            response = loop.run_in_executor(self._workers, self._render, path)
             self._cache[path] = loop.time(), response
         return await asyncio.shield(response)
+
+    def _render(self, path: str) -> tuple[int, str]:
+        with self._errors.catch(f"response at {path}"):
+            return self._routes[path]()
+        return 500, "internal error\n"
 
 
 def _render_in_sync(config: WatchConfig) -> tuple[int, str]:
     """Return whether the node responds, and has about the blocks that its Raft log has."""
     try:
         logged = read_height(guard_directory(config.unit), LOGGED_HEIGHT)
-        is_in_sync = logged - NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S).state()["height"] <= MAX_LAG
+        lag = logged - NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S).state()["height"]
+        is_in_sync = lag <= max_lag((config.cluster or {}).get("block_time_s"))
     except HaError:
         is_in_sync = False
     return (200, "in sync\n") if is_in_sync else (503, "not in sync\n")

@@ -18,8 +18,9 @@ from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member
 from .._node.rpc import NodeClient
 from .._system.daemon import VERSION
+from .._system.duties import read_failed_duties
 from .._system.errors import HaError, printable
-from .._system.service_names import DA_MONITOR, GUARD, WATCH
+from .._system.service_names import DA_MONITOR, DAEMONS, GUARD, WATCH
 from .leader import read_role
 
 if t.TYPE_CHECKING:
@@ -49,6 +50,7 @@ HELP = {
     "guard_seconds": "Unix time at which this member's guard last read the Raft log.",
     "guard_raft_log_readable": "1 if this member's guard can read the Raft log that the node writes.",
     "service_info": "Always 1. The labels have the name and the version of each of the collection's services.",
+    "service_failed_duties": "How many duties of the service have failed with an unexpected error in the last 10 min.",
     "unguarded_height": "Latest height at which this member led and may have been missing a block, 0 if none.",
     "checkpoint": f"First 48 bits of the hash of the latest block at a multiple of {_CHECKPOINT_INTERVAL}.",
 }
@@ -68,7 +70,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
         state = client.state()
         chain = _escape_label(str(state["chain_id"]))
         last = state["height"] // _CHECKPOINT_INTERVAL * _CHECKPOINT_INTERVAL
-        label = f',height="{last}"'
+        label = f'height="{last}"'
         digest = client.hash_of(last) if last else None
         return {
             "up": 1,
@@ -117,16 +119,21 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     with concurrent.futures.ThreadPoolExecutor(len(parts)) as pool:
         for part in pool.map(read_part, parts):
             values.update(part)
-    versions = _read_versions(config).items()
+    # By metric, the additional labels and the value of each series.
+    series = {name: {label if name == "checkpoint" else "": value} for name, value in values.items()}
+    series["service_info"] = {
+        f'service="{kind}",version="{_escape_label(text)}"': 1 for kind, text in _read_versions(config).items()
+    }
+    for kind in DAEMONS:
+        with contextlib.suppress(*_READ_ERRORS):
+            if (failed := read_failed_duties(kind, config.unit)) is not None:
+                series.setdefault("service_failed_duties", {})[f'service="{kind}"'] = len(failed)
     lines = []
-    for name, value in {**values, "service_info": 1}.items():
+    for name, samples in series.items():
         lines += [f"# HELP evnode_ha_{name} {HELP[name]}", f"# TYPE evnode_ha_{name} gauge"]
-        common = [f'chain_id="{chain}"{label if name == "checkpoint" else ""}'] if chain else []
-        series = [common]
-        if name == "service_info":
-            series = [[*common, f'service="{kind}"', f'version="{_escape_label(text)}"'] for kind, text in versions]
-        for labels in series:
-            lines.append(f"evnode_ha_{name}{{{','.join(labels)}}} {value}" if labels else f"evnode_ha_{name} {value}")
+        for own_labels, value in samples.items():
+            labels = ",".join(filter(None, (chain and f'chain_id="{chain}"', own_labels)))
+            lines.append(f"evnode_ha_{name}{{{labels}}} {value}" if labels else f"evnode_ha_{name} {value}")
     return "\n".join([*lines, ""])
 
 

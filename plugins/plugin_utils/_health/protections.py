@@ -31,6 +31,7 @@ _PROTECTIONS = {
     ),
     "store-flush": ("guard that can flush its block store", "A power loss of all members could lose blocks."),
     "watch": ("running watch service", "A failover can take longer, and this member's orphaned blocks go unnoticed."),
+    "service-duties": ("fully working services", "The service retries, but that duty may not protect this member."),
 }
 _OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_close_raft_ports: false"
 

@@ -31,10 +31,11 @@ def committed_height(members: Mapping[str, Status], size: int) -> int:
     """
     known = [height for status in members.values() if (height := status["logged_height"]) is not None]
     logs = [*known, *[math.inf] * (size - len(known))]
+    partly_known = [status.get("min_logged_height", 0) for status in members.values()]
     return max(
         (
             height if sum(other >= height for other in logs) >= quorum(size) else height - 1
-            for height in known
+            for height in (*known, *partly_known)
             if height
         ),
         default=0,

@@ -87,9 +87,9 @@ def entry(kind, data=b"", *, term=2):
     )
 
 
-def log_of(entries, *, transaction=2):
-    """Return a log of these entries, starting at index 1, as ``transaction`` left it."""
-    items = leaf(4, [(0, key(index), value) for index, value in enumerate(entries, 1)])
+def log_of(entries, *, transaction=2, indexes=None):
+    """Return a log of these entries, by default from index 1 on, as ``transaction`` left it."""
+    items = leaf(4, [(0, key(indexes[at] if indexes else at + 1), value) for at, value in enumerate(entries)])
     items = items[:12] + struct.pack("<I", len(items) // 4096) + items[16:]
     return (
         meta(0, 2, 1)
@@ -98,3 +98,18 @@ def log_of(entries, *, transaction=2):
         + bytes(4096)
         + items.ljust(1 << 17, b"\0")
     )
+
+
+def write_snapshot(raft_dir, term, index, state, *, suffix=""):
+    """Write a snapshot as hashicorp/raft does, and return its directory."""
+    directory = raft_dir / "snapshots" / f"{term}-{index}-1795547294372{suffix}"
+    directory.mkdir(parents=True, exist_ok=True)
+    (directory / "meta.json").write_text(f'{{"Version":1,"Index":{index},"Term":{term},"Size":{len(state)}}}')
+    (directory / "state.bin").write_bytes(state)
+    return directory
+
+
+def write_vote(raft_dir, term, candidate):
+    values = [(0, b"CurrentTerm", key(term)), (0, b"LastVoteCand", candidate.encode()), (0, b"LastVoteTerm", key(term))]
+    bucket = leaf(2, [(1, b"conf", struct.pack("<QQ", 3, 0))])
+    (raft_dir / "raft-stable.db").write_bytes(meta(0, 2, 1) + meta(1, 2, 2) + bucket + leaf(3, values))

@@ -27,7 +27,7 @@ class Host:
 
     def __init__(self, directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
         self.mode, self.state, self.journal = "raft", "activating", ""
-        self.read_log = mock.Mock(return_value=80)
+        self.read_log = mock.Mock(return_value=(80, None))
         monkeypatch.setattr(seal, "highest_block", self.read_log)
         monkeypatch.setattr(status, "detect", lambda *_arguments, **_options: self.mode)
         monkeypatch.setattr(status, "_POLL_INTERVAL_S", 0.001)
@@ -85,7 +85,7 @@ def test_the_log_is_read_for_the_health_of_a_node_without_a_recent_block(
 
 
 def test_the_node_gets_time_to_store_the_highest_block_of_its_log(host, recorded_node, monkeypatch):
-    host.read_log.return_value = HEIGHT
+    host.read_log.return_value = HEIGHT, None
     state, heights = NodeClient.state, [HEIGHT - 3, HEIGHT - 2, HEIGHT - 1]
     monkeypatch.setattr(
         NodeClient, "state", lambda node: {**state(node), "height": heights.pop(0) if heights else HEIGHT}
@@ -111,3 +111,10 @@ def test_a_log_that_cannot_be_read_is_unknown_and_not_empty(host, recorded_node)
     host.read_log.side_effect = seal.SealError("it is damaged")
     read = host.read(recorded_node("raft").address, store_timeout=120)
     assert (read["logged_height"], read["reasons"]["logged_height"], read["height"]) == (None, "it is damaged", HEIGHT)
+
+
+def test_one_unreadable_raft_file_does_not_hide_the_blocks_of_the_others(host):
+    host.read_log.return_value = 80, "it is damaged"
+    read = host.read(DOWN, store_timeout=120)
+    assert (read["logged_height"], read["min_logged_height"]) == (None, 80)
+    assert read["reasons"]["logged_height"] == "it is damaged"

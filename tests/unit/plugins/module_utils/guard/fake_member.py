@@ -6,17 +6,18 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import typing as t
 from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard import leader_check, log_reader
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard import leader_check, log_reader, node_queries
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard.config import GuardConfig
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.successor import Successors
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from tests.unit.plugins.conftest import FakeClock
-from tests.unit.plugins.module_utils.raft_log import block, entry, log_of
+from tests.unit.plugins.module_utils.raft_log import block, entry, log_of, write_vote
 
 PID = 4711
 KILLED = "node killed"
@@ -44,8 +45,13 @@ class FakeMember:
         self.rpc_queries = self.pre_votes = self.searches = self._transaction = 0
         self._elected_at = 0.0
         monkeypatch.setattr(log_reader, "query_member", self.query_member)
+        monkeypatch.setattr(log_reader, "has_no_leader", self.has_no_leader)
+        self.response_times_s: t.Iterator[float] = iter(())
+        """How long the next queries take. Any further ones take no time."""
+        self.pending: list[tuple[float, t.Callable[[], None], concurrent.futures.Future[None]]] = []
+        monkeypatch.setattr(concurrent.futures, "wait", self.wait)
         for name in ("query_member", "has_leader", "has_no_leader"):
-            monkeypatch.setattr(leader_check, name, getattr(self, name))
+            monkeypatch.setattr(node_queries, name, getattr(self, name))
         self.write()
         self.start()
 
@@ -53,9 +59,9 @@ class FakeMember:
         """Restart the guard."""
         others, fake = list(self.others), t.cast(t.Any, self)
         config = GuardConfig("node-1", str(self.log), "rpc:1", "raft:1", others, block_time_s, str(self.directory))
-        log, successors = log_reader.LogReader(config), Successors(others, clock=self.clock)
+        log, successors = log_reader.LogReader(config, self.clock), Successors(others, clock=self.clock)
         self.guard = leader_check.LeaderCheck(
-            config, log, fake, successors, fake, peers=fake, node=fake, clock=self.clock
+            config, log, fake, successors, fake, submit=self.submit, peers=fake, node=fake, clock=self.clock
         )
 
     def write(self, *own_entries: bytes) -> None:
@@ -73,6 +79,7 @@ class FakeMember:
     def begin_term(self, leader: str | None = "node-1") -> None:
         self.term, self.leader, self._elected_at, self.events = self.term + 1, leader, self.clock.now, []
         self.rpc_queries = self.pre_votes = 0
+        write_vote(self.directory, self.term, f"{leader}:1")
         self.write()
 
     def elect(self, leader: str | None = "node-1", *, seconds: float = 3) -> list[tuple[float, str]]:
@@ -83,10 +90,25 @@ class FakeMember:
 
     def run(self, seconds: float = 3) -> list[tuple[float, str]]:
         """Poll, and return the guard's actions in this term with their times since the election."""
-        for _poll in range(round(seconds / self.guard.interval_s)):
+        end = self.clock.now + seconds
+        while self.clock.now + self.guard.interval_s / 2 < end:
             self.clock.sleep(self.guard.interval_s + 1e-7)  # so that rounding never decides a comparison
             self.guard.poll()
         return [(round(at - self._elected_at, 3), event) for at, event in self.events]
+
+    # The guard's background threads
+
+    def submit(self, query: t.Callable[[], None]) -> concurrent.futures.Future[None]:
+        self.pending.append((self.clock.now + next(self.response_times_s, 0), query, concurrent.futures.Future()))
+        return self.pending[-1][2]
+
+    def wait(self, futures: list[concurrent.futures.Future[None]], timeout: float, _first_completed: str) -> None:
+        next_at = min(at for at, _query, future in self.pending if future in futures)
+        self.clock.now += max(0, min(timeout, next_at - self.clock.now))
+        for at, query, future in self.pending:
+            if at <= self.clock.now + 1e-9:
+                future.set_result(query())
+        self.pending = [request for request in self.pending if not request[2].done()]
 
     # The node's RPC port
 

@@ -165,3 +165,12 @@ def test_a_node_that_does_not_respond_is_asked_again(role, kind):
     assert not role.is_active()
     role.poll()
     assert role.is_active()
+
+
+def test_a_connection_that_cannot_be_renewed_stops_proving_the_role(role, fake_clock, monkeypatch):
+    role.poll()
+    monkeypatch.setattr(http_client, "request", mock.Mock(side_effect=http_client.HttpError("timeout", "", "")))
+    for seconds, is_active in ((6.5, True), (1, False)):
+        fake_clock.sleep(seconds)
+        role.poll()
+        assert role.is_active() is is_active

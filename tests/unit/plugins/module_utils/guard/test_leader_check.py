@@ -6,13 +6,15 @@
 
 from __future__ import annotations
 
+import itertools
 import json
 from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard import leader_check
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard import leader_check, log_reader, node_queries
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
+    CLEARED_TERM,
     HAS_LED,
     LOGGED_HEIGHT,
     UNGUARDED_HEIGHT,
@@ -22,10 +24,11 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_pro
     RaftPortClosedError,
     RaftProbeError,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import LogBusyError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.module_utils.guard.fake_member import KILLED, PID, FakeMember
-from tests.unit.plugins.module_utils.raft_log import entry
+from tests.unit.plugins.module_utils.raft_log import block, entry, write_snapshot, write_vote
 
 KILLED_AT_LAST_MOMENT = [(0.85, KILLED), (0.85, "node-2:1 asked")]
 QUORUM = {"node-2:1": 4, "node-3:1": 4}
@@ -106,11 +109,22 @@ def test_no_intervention_if_ev_node_adds_the_missing_block_itself(member, delay_
     assert member.run() == []
 
 
-def test_a_suspect_is_not_queried_during_the_check_of_ev_node(member):
-    member.elect(seconds=0.45)
-    assert member.rpc_queries == 1
-    member.run(0.1)
-    assert member.rpc_queries == 3
+def test_a_leader_passes_as_soon_as_ev_node_has_added_the_missing_block(member):
+    """A stall at the last moment must not decide."""
+    member.elect(seconds=0.1)
+    member.height = 205
+    member.run(0.05)
+    member.rpc_error = TIMEOUT
+    assert member.run() == []
+
+
+@pytest.mark.parametrize("times_s", [[60], [0.04] * 99], ids=["one request is dropped", "every response is slow"])
+def test_a_slow_response_does_not_kill_a_complete_leader_of_a_fast_chain(member, times_s):
+    member.start(0.1)
+    member.run()
+    member.height, member.response_times_s = 205, iter(times_s)
+    assert member.elect() == []
+    assert read_height(str(member.directory), CLEARED_TERM) == 3
 
 
 # A leader that lacks a block
@@ -238,23 +252,28 @@ def test_a_guard_that_starts_between_an_election_and_its_first_block_kills_at_on
 
 
 @pytest.mark.parametrize(
-    ("block_time_s", "interval_s", "rpc_timeout_s", "actions"),
+    ("block_time_s", "intervals_s", "actions"),
     [
-        (0.1, 0.005, 0.015, [(0.09, KILLED)]),
-        (0.3, 0.015, 0.045, [(0.165, "node-2:1 asked"), (0.3, KILLED)]),
-        (10, 0.05, 1, [(4.55, "node-2:1 asked"), (8.05, KILLED)]),
+        (0.1, (0.025, 0.005), [(0.09, KILLED)]),
+        (0.3, (0.05, 0.015), [(0.2, "node-2:1 asked"), (0.29, KILLED)]),
+        (10, (0.05, 0.05), [(4.55, "node-2:1 asked"), (8.05, KILLED)]),
     ],
 )
-def test_the_timing_follows_the_block_time(member, block_time_s, interval_s, rpc_timeout_s, actions):
+def test_the_timing_follows_the_block_time(member, block_time_s, intervals_s, actions):
     """The first block comes 50 ms and one block time after the election at the earliest."""
     member.others, member.do_transfers_work = dict(QUORUM), False
     member.start(block_time_s)
-    assert member.guard.interval_s == pytest.approx(interval_s)
-    assert member.elect(seconds=2 * block_time_s)[:-1] == actions
-    member.rpc_error = TIMEOUT
-    with mock.patch.object(leader_check, "query_member", wraps=member.query_member) as query:
-        member.elect(seconds=interval_s)
-    query.assert_called_once_with("raft:1", timeout=pytest.approx(rpc_timeout_s))
+    idle_s = member.guard.interval_s
+    member.elect(seconds=idle_s)
+    assert (idle_s, member.guard.interval_s) == pytest.approx(intervals_s)
+    assert member.run(2 * block_time_s)[:-1] == actions
+
+
+def test_the_time_in_which_the_log_was_busy_counts_towards_the_last_moment(member):
+    member.elect(seconds=0)
+    with mock.patch.object(log_reader, "scan", side_effect=LogBusyError("busy")):
+        member.run(0.5)
+    assert member.run() == KILLED_AT_LAST_MOMENT
 
 
 @pytest.mark.parametrize(("height", "at_risk"), [(150, 151), (204, 205), (None, 205)])
@@ -320,9 +339,33 @@ def test_a_node_that_has_exited_is_not_queried_again(member):
 @pytest.mark.parametrize("port", ["rpc_error", "raft_error"])
 def test_a_frozen_node_is_checked_until_one_of_its_ports_responds(member, port):
     member.rpc_error, member.raft_error = TIMEOUT, RaftProbeError("no answer")
-    assert member.elect(seconds=30) == []
+    assert member.elect("node-2", seconds=30) == [], "it has voted for another member"
+    member.leader = "node-1"
     setattr(member, port, None)
     assert member.run()[0] == (30.05, KILLED)
+
+
+@pytest.mark.parametrize("has_vote_file", [True, False])
+@pytest.mark.parametrize("block_time_s", [0.1, 0.25, 1])
+def test_a_node_that_may_have_won_is_killed_in_time_if_no_port_responds(member, block_time_s, has_vote_file, caplog):
+    member.start(block_time_s)
+    member.elect(seconds=0)
+    member.response_times_s = itertools.repeat(60)
+    if not has_vote_file:
+        (member.directory / "raft-stable.db").unlink()
+    at, event = member.run()[0]
+    assert event == KILLED and at < 0.05 + block_time_s
+    assert "may be the leader and does not report its height, so it may lack block 205" in caplog.text
+
+
+@pytest.mark.parametrize(("voted_in", "has_follower_role"), [(2, False), (4, False), (3, True)])
+def test_a_node_that_cannot_produce_is_left_alone_if_no_port_responds(member, voted_in, has_follower_role):
+    member.elect("node-2", seconds=0)
+    member.response_times_s, member.has_follower_role = itertools.repeat(60), has_follower_role
+    write_vote(member.directory, voted_in, "node-1:1")
+    member.write(entry(4, term=3))
+    assert member.run() == []
+    assert len(member.pending) == 2 * node_queries.MAX_PENDING
 
 
 def test_a_known_leader_that_freezes_is_killed(member):
@@ -368,12 +411,10 @@ def test_a_follower_is_not_killed_for_the_block_of_its_leader(member, caplog):
     assert (unguarded_height(member), member.rpc_queries) == (0, 1)
 
 
-def test_a_second_block_is_checked_until_the_node_responds_and_is_killed(member, caplog):
+def test_a_second_block_is_checked_until_the_node_is_killed_even_if_no_port_responds(member, caplog):
     member.elect(seconds=0)
     member.rpc_error, member.raft_error, member.is_killable = TIMEOUT, RaftProbeError("no answer"), False
     member.sign(205)
-    assert member.run() == [] == member.killed_pids
-    member.rpc_error = None
     member.run(0.2)
     assert (len(member.killed_pids), len(caplog.messages)) == (4, 1)
     member.is_killable = True
@@ -393,7 +434,48 @@ def test_a_higher_block_ends_the_check(member, checked_s, restarts, caplog):
     assert (member.directory / HAS_LED).exists()
 
 
+# Snapshots
+
+
+@pytest.mark.parametrize("is_log_readable", [True, False])
+def test_a_leader_that_lacks_the_block_of_a_snapshot_never_produces(member, is_log_readable, caplog):
+    member.guard.poll()
+    member.height, member.is_log_readable = 205, is_log_readable
+    write_snapshot(member.directory, 2, 3, block(227))
+    for _term in range(3):
+        assert member.elect() == KILLED_AT_LAST_MOMENT
+    assert "at height 205, but its Raft log already has block 227" in caplog.text
+    member.height = 227
+    assert member.elect() == []
+
+
+def test_an_unreadable_snapshot_does_not_cancel_what_the_log_proves(member):
+    write_snapshot(member.directory, 2, 3, b"another format")
+    assert member.elect() == KILLED_AT_LAST_MOMENT == member.elect()
+    member.height, member.others = 205, dict(QUORUM)
+    assert member.elect() == [(0.5, "node-2:1 asked")]
+    assert (member.elect(), unguarded_height(member)) == ([], 206)
+
+
+@pytest.mark.parametrize(
+    ("term", "index", "height", "is_killed"),
+    [(2, 3, 206, True), (3, 6, 207, True), (3, 6, 206, False), (3, 9, 207, False)],
+    ids=["received", "taken after the second block", "of its own block", "taken since the log was read"],
+)
+def test_a_block_is_compared_with_the_snapshot(member, term, index, height, is_killed):
+    member.elect(seconds=0)
+    member.sign(206)
+    write_snapshot(member.directory, term, index, block(height))
+    assert bool(member.run()) is is_killed
+
+
 # An unreadable log
+
+
+def test_with_an_unreadable_log_a_slow_election_is_checked_when_it_is_won(unreadable):
+    assert unreadable.elect(None, seconds=1) == []
+    unreadable.leader = "node-1"
+    assert unreadable.run() == [(1.5, "node-2:1 asked")]
 
 
 @pytest.mark.parametrize("restarts", [False, True])

@@ -16,15 +16,17 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_store
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_store import LogBusyError, LogTail
-from tests.unit.plugins.module_utils.raft_log import block, entry, log_of
+from tests.unit.plugins.module_utils.raft_log import block, entry, log_of, write_snapshot
 
 
 class Log:
     """A Raft log and its reader."""
 
-    def __init__(self, directory):
+    def __init__(self, directory, clock):
         self.directory, self.path, self.transaction = str(directory), directory / "raft-log.db", 10
-        self.reader = log_reader.LogReader(GuardConfig("node-1", str(self.path), "", "raft:1", [], 1.0, self.directory))
+        self.reader = log_reader.LogReader(
+            GuardConfig("node-1", str(self.path), "", "raft:1", [], 1.0, self.directory), clock
+        )
 
     def write(self, *terms, path=None):
         """Write a list of blocks for each term, starting with term 1."""
@@ -39,7 +41,7 @@ class Log:
         if terms:
             self.write(*terms)
         self.reader.poll()
-        return self.reader.earlier_height, read_height(self.directory, LOGGED_HEIGHT)
+        return self.reader.required_height, read_height(self.directory, LOGGED_HEIGHT)
 
     def damage(self):
         self.path.write_text("no log" * 1000)
@@ -50,12 +52,13 @@ class Log:
 def raft_port(monkeypatch):
     query = mock.Mock(side_effect=RaftProbeError("down"))
     monkeypatch.setattr(log_reader, "query_member", query)
+    monkeypatch.setattr(log_reader, "has_no_leader", lambda *_member: False)
     return query
 
 
 @pytest.fixture
-def log(tmp_path, raft_port):
-    return Log(tmp_path)
+def log(tmp_path, raft_port, fake_clock):
+    return Log(tmp_path, fake_clock)
 
 
 def spy(module, name):
@@ -63,7 +66,7 @@ def spy(module, name):
 
 
 def test_a_missing_log_is_empty(log, caplog):
-    assert (log.reader.tail, log.reader.earlier_height) == (LogTail(), 0)
+    assert (log.reader.tail, log.reader.required_height) == (LogTail(), 0)
     assert log.read() == (0, 0)
     assert (log.reader.tail, caplog.messages) == (LogTail(), [])
 
@@ -101,8 +104,7 @@ def test_the_blocks_of_an_earlier_cluster_are_forgotten(log, sign):
     assert log.read() == (7, 7)
 
 
-def test_an_unchanged_file_is_not_opened(log, monkeypatch):
-    monkeypatch.setattr(log_reader, "last_write", lambda _path: (1, 2, log.transaction))
+def test_an_unchanged_file_is_not_parsed(log):
     with spy(log_reader, "last_transaction") as read:
         log.read([204])
         log.read()
@@ -110,39 +112,52 @@ def test_an_unchanged_file_is_not_opened(log, monkeypatch):
     assert read.call_count == 2
 
 
-def test_a_recently_written_file_is_read_once_per_transaction(log, monkeypatch):
-    monkeypatch.setattr(log_reader, "last_write", lambda _path: None)
-    with spy(log_reader, "read_tail") as read:
+def test_a_file_without_a_marker_is_read_once_per_transaction(log, monkeypatch):
+    monkeypatch.setattr(log_reader, "read_change_marker", lambda _path: None)
+    with spy(log_reader, "scan") as read:
         log.read([204])
         log.read()
         assert log.read([204, 205]) == (0, 205)
     assert read.call_count == 2
 
 
-def test_the_log_is_scanned_once_per_term_and_only_back_to_the_previous_one(log):
-    old = list(range(100, 140))
-    log.read(old, [])
-    with spy(log_reader, "highest_block") as scan, spy(raft_store, "_parse_height") as parse:
-        log.read(old, [140])
-        log.read(old, [140, 141])
-        assert scan.call_count == 0
-        assert log.read(old, [140, 141], []) == (141, 141)
-    assert (scan.call_count, parse.call_count) == (1, 4)
+@pytest.mark.parametrize(
+    ("before", "after", "height"),
+    [([[]], [[], []], 299), ([[300]], [[300], []], 300), ([[300]], [[], []], 299)],
+    ids=["in a term without a block", "in a term with a block", "before a truncation"],
+)
+def test_an_election_needs_no_long_scan_whenever_the_guard_has_started(log, before, after, height):
+    old = list(range(100, 300))
+    log.read(old, *before)
+    with spy(raft_store, "_parse_term") as parse:
+        assert log.read(old, *after) == (height, height)
+    assert parse.call_count == 2
 
 
-def test_the_number_of_known_terms_is_limited(log, monkeypatch):
-    monkeypatch.setattr(log_reader, "_MAX_KNOWN_TERMS", 2)
-    known = []
-    monkeypatch.setattr(log_reader, "highest_block", lambda _path, _term, heights: known.append(list(heights)) or 0)
-    for terms in (1, 2, 3):
-        log.read(*[[]] * terms)
-    assert known == [[], [1], []]
+def test_the_number_of_known_entries_is_limited(log):
+    for last in range(2, 200, 20):
+        log.read(range(1, last))
+    assert len(log.reader._known) == raft_store.RECENT_ENTRIES
 
 
-def test_a_busy_log_is_read_again_without_an_alert(log, raft_port, monkeypatch, caplog):
-    monkeypatch.setattr(log_reader, "last_write", lambda _path: (1, 2, log.transaction))
+def test_a_received_snapshot_is_published_although_the_log_does_not_change(log, tmp_path, fake_clock):
+    log.read([205])
+    write_snapshot(tmp_path, 1, 900, block(500))
+    fake_clock.sleep(1)
+    assert log.read() == (0, 500)
+
+
+def test_a_partly_unreadable_log_is_read_again_later(log, fake_clock):
+    log.path.write_bytes(log_of([entry(0, b"no block", term=1), entry(0, block(205), term=1), entry(1, term=2)]))
+    assert log.read()[0] == 205
+    assert log.read([205], [206])[0] == 205 and "not an ev-node block" in log.reader.error
+    fake_clock.sleep(60)
+    assert log.read([205], [206, 207]) == (205, 207) and log.reader.error is None
+
+
+def test_a_busy_log_is_read_again_without_an_alert(log, raft_port, caplog):
     log.read([204], [])
-    with mock.patch.object(log_reader, "highest_block", side_effect=LogBusyError("busy")):
+    with mock.patch.object(log_reader, "scan", side_effect=LogBusyError("busy")):
         assert log.read([204], [205], []) == (204, 204)
     assert log.read() == (205, 205)
     assert caplog.messages == [] == raft_port.mock_calls
@@ -156,13 +171,12 @@ def test_an_unreadable_log_is_reported_once_until_it_recovers(log, caplog):
         log.read([205])
 
 
-def test_with_an_unreadable_log_the_raft_port_reports_a_new_term(log, raft_port, monkeypatch):
+def test_with_an_unreadable_log_the_raft_port_reports_a_new_term(log, raft_port):
     log.read([205], [])
-    monkeypatch.setattr(log_reader, "last_write", lambda _path: (1, 2, 3))
     raft_port.side_effect = [RaftMember("node-1", "raft:1", term, 9) for term in (2, 3)]
     log.damage()
-    assert (log.reader.tail, log.reader.earlier_height) == (LogTail(2, 3, 3, False, 205), 205)
+    assert (log.reader.tail, log.reader.required_height, log.reader.error) == (LogTail(2, 3, 3, False, 205), 205, None)
     log.reader.poll()
-    assert (log.reader.tail, log.reader.earlier_height) == (LogTail(3, 9, 9), None)
+    assert log.reader.tail == LogTail(3, 9, 9) and "not a readable Raft log" in log.reader.error
     raft_port.assert_called_with("raft:1")
     assert log.read([205], [], []) == (205, 205)

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import os
 import subprocess
 import sys
 
@@ -39,3 +40,13 @@ def test_a_known_process_is_killed_without_a_search(processes, monkeypatch):
     monkeypatch.delattr(NodeProcess, "find")
     assert NodeProcess(0, "chain.service").kill(processes[0].pid)
     assert processes[0].wait(30) == -9
+
+
+def test_a_process_stays_known_without_its_port_until_it_exits(processes, monkeypatch):
+    node = NodeProcess(int(processes[0].stdout.readline()), "chain.service")
+    assert (node.find_known(), node.find()) == (0, processes[0].pid)
+    monkeypatch.setattr(node, "_search", int)
+    assert node.find() == processes[0].pid
+    processes[0].kill()
+    os.waitid(os.P_PID, processes[0].pid, os.WEXITED | os.WNOWAIT)
+    assert node.find() == 0

@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard.raft_lo
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import read_status
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
-from tests.unit.plugins.module_utils.raft_log import block, entry, log_of
+from tests.unit.plugins.module_utils.raft_log import block, entry, log_of, write_snapshot
 
 
 class FakeNode:
@@ -105,3 +105,15 @@ def test_the_status_includes_why_the_store_cannot_be_flushed(tmp_path, monkeypat
     config = GuardConfig("node-1", str(node.log), "", "", [], 1.0, str(tmp_path))
     RaftLogCheck(config, node, flush_error=lambda: "I/O error").poll()
     assert read_status(str(tmp_path))[1:] == (None, "I/O error")
+
+
+def test_a_log_may_end_before_a_received_snapshot(node):
+    node.index = 900
+    write_snapshot(node.directory, 2, 900, block(500))
+    assert node.poll() is None
+
+
+def test_an_error_of_the_log_reader_is_reported(node):
+    config = GuardConfig("node-1", str(node.log), "", "", [], 1.0, str(node.directory))
+    node.check = RaftLogCheck(config, node, read_error=lambda: "the snapshot is damaged")
+    assert node.poll() == "the snapshot is damaged"

@@ -27,11 +27,11 @@ class Member:
         self.config = GuardConfig("node-1", "", "", "", [], 1.0, self.directory, "", "store", str(self.link))
         self.service = store_flush.StoreFlush(self.config, lambda: self.logged, self, clock)
 
-    def state(self):
+    def poll_height(self):
         self.calls.append("query")
         if self.height is None:
             raise RpcError("refused", "down")
-        return {"height": self.height}
+        return self.height
 
     def flush(self):
         self.calls.append("flush")

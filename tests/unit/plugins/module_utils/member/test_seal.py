@@ -26,7 +26,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.proces
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import stat_fields
 from tests.unit.plugins.conftest import CHAIN_USER, GROUP, USER, journal, write_script
 from tests.unit.plugins.module_utils.handover.fake_cluster import free_port
-from tests.unit.plugins.module_utils.raft_log import SEALED_LOG, block, entry, log_of
+from tests.unit.plugins.module_utils.raft_log import SEALED_LOG, block, entry, log_of, write_snapshot
 
 AsChain = t.Callable[[t.Sequence["str | Path"]], None]
 ROOT = Account(os.geteuid(), os.getegid())
@@ -285,13 +285,13 @@ def test_the_detected_data_in_the_home_can_be_read_without_running_the_node(join
 
 def test_the_highest_block_of_a_log_need_not_be_the_newest(joiner, tmp_path):
     seal.seal(joiner)
-    assert seal.highest_block(joiner.state_dir, "ev-node") == 0
-    (tmp_path / "raft" / "snapshots" / "2-9-1").mkdir(parents=True)
-    with pytest.raises(HaError, match="a snapshot next to it may have one"):
-        seal.highest_block(joiner.state_dir, "ev-node")
+    assert seal.highest_block(joiner.state_dir, "ev-node") == (0, None)
     entries = [entry(0, block(8)), entry(0, block(9)), entry(1, term=3), entry(0, block(7), term=3)]
     (tmp_path / "raft" / "raft-log.db").write_bytes(log_of(entries))
-    assert (seal.highest_block(joiner.state_dir, "ev-node"), seal.newest_block(joiner.state_dir, "ev-node")) == (9, 7)
+    member = joiner.state_dir, "ev-node"
+    assert (seal.highest_block(*member), seal.newest_block(*member)) == ((9, None), 7)
+    write_snapshot(tmp_path / "raft", 4, 90, block(30))
+    assert (seal.highest_block(*member), seal.newest_block(*member)) == ((30, None), 30)
 
 
 def test_the_highest_block_is_unknown_without_the_record_of_the_seal(joiner):

@@ -11,7 +11,17 @@ from unittest import mock
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_store
-from tests.unit.plugins.module_utils.raft_log import SEALED_LOG, block, branch, entry, key, leaf, log_of, meta
+from tests.unit.plugins.module_utils.raft_log import (
+    SEALED_LOG,
+    block,
+    branch,
+    entry,
+    key,
+    leaf,
+    log_of,
+    meta,
+    write_vote,
+)
 
 
 @pytest.fixture
@@ -29,16 +39,14 @@ def test_a_sealed_log_holds_one_entry_and_no_block(log):
     assert raft_store.holds_blocks(str(log.parent)), "a snapshot is blocks"
 
 
-def test_a_write_is_detected_by_size_or_mtime_but_not_within_one_clock_tick(log, monkeypatch):
-    os.utime(log, ns=(0, 10**18))
-    monkeypatch.setattr(raft_store, "time", mock.Mock(time_ns=lambda: 10**18 + 10**7))
-    assert raft_store.last_write(str(log)) is None
-    monkeypatch.setattr(raft_store, "time", mock.Mock(time_ns=lambda: 10**18 + 10**9))
-    before = raft_store.last_write(str(log))
-    assert before and before == raft_store.last_write(str(log))
-    os.utime(log, ns=(0, 10**18 + 1))
-    assert before != raft_store.last_write(str(log))
-    assert raft_store.last_write(str(log.parent / "missing")) is None
+def test_a_transaction_in_either_meta_page_changes_the_marker(log):
+    markers = []
+    for first, second in ((6, 7), (6, 7), (8, 7), (8, 9)):
+        log.write_bytes(meta(0, 2, first) + meta(1, 2, second))
+        markers.append(raft_store.read_change_marker(str(log)))
+    assert markers[0] == markers[1] and len(set(markers)) == 3
+    log.write_bytes(bytes(4096) + meta(1, 2, 9))
+    assert raft_store.read_change_marker(str(log)) is None is raft_store.read_change_marker(f"{log}.missing")
 
 
 def test_a_missing_log_is_empty(tmp_path):
@@ -180,36 +188,44 @@ def write_blocks(log, *blocks):
     return str(log)
 
 
-def test_the_highest_block_is_not_the_newest_after_a_height_was_signed_again(log):
-    path = write_blocks(log, (1, 204), (2, 205), (3, 150), (4, 206), (5, 151))
-    assert raft_store.highest_block(path) == 206
-    assert [raft_store.highest_block(path, term) for term in range(1, 6)] == [0, 204, 205, 205, 206]
+def test_a_scan_ends_at_a_known_entry(log):
+    path = write_blocks(log, (2, 205), (3, 150), (3, 151))
+    assert raft_store.scan(path, {(4, 3, 150), (6, 2, 151)}) == ([(4, 3, 150), (5, 3, 0), (6, 3, 151)], None)
 
 
-def test_a_log_without_blocks_has_no_highest_block(log):
-    assert raft_store.highest_block(str(log)) == 0 == raft_store.highest_block(str(log.parent / "missing"))
-
-
-@pytest.mark.parametrize(("known", "highest"), [({3: 300}, 300), ({3: 7}, 151), ({4: 7}, 205), ({5: 7}, 205)])
-def test_the_scan_ends_at_the_first_block_of_a_known_term(log, known, highest):
-    path = write_blocks(log, (2, 205), (3, 150), (3, 151), (5, 400))
-    assert raft_store.highest_block(path, 5, known) == highest
+def test_a_long_scan_keeps_only_the_last_block_of_each_older_term(log, monkeypatch):
+    monkeypatch.setattr(raft_store, "RECENT_ENTRIES", 3)
+    path = write_blocks(log, (1, 203), (1, 204), (2, 149), (2, 150), (2, 151))
+    assert [found.height for found in raft_store.scan(path).entries] == [204, 150, 0, 151]
+    assert raft_store.scan(path, {(2, 1, 203)}).entries[0] == (2, 1, 203)
 
 
 @pytest.mark.parametrize("index", [2, 3])
 def test_entries_that_are_out_of_order_are_an_error(log, index):
     bucket = leaf(2, [(1, b"logs", struct.pack("<QQ", 3, 0))])
-    entries = leaf(3, [(0, key(index), entry(0, block(7))), (0, key(2), entry(0, block(8)))])
+    entries = leaf(3, [(0, key(index), entry(0, block(7))), (0, key(2), entry(4))])
     log.write_bytes(meta(0, 2, 6) + meta(1, 2, 7) + bucket + entries)
     with pytest.raises(raft_store.RaftStoreError, match="out of order") as error:
-        raft_store.highest_block(str(log))
+        raft_store.read_tail(str(log))
     assert not isinstance(error.value, raft_store.LogBusyError)
 
 
-def test_a_scan_that_fails_during_a_write_is_repeated(log, monkeypatch):
-    torn = raft_store.RaftStoreError("a page was reused")
-    monkeypatch.setattr(raft_store, "last_transaction", mock.Mock(side_effect=range(100)))
-    monkeypatch.setattr(raft_store, "_scan_highest_block", mock.Mock(side_effect=[torn] * 4 + [205] + [torn] * 5))
-    assert raft_store.highest_block(str(log)) == 205
-    with pytest.raises(raft_store.LogBusyError, match="changed during each of 5 reads"):
-        raft_store.highest_block(str(log))
+def test_appends_during_a_long_scan_do_not_make_it_fail(log, monkeypatch):
+    monkeypatch.setattr(raft_store, "last_transaction", mock.Mock(side_effect=[1, *range(1, 99)]))
+    log.write_bytes(log_of([entry(0, block(7)), *[entry(4)] * 50]))
+    assert raft_store.read_tail(str(log)).height == 7
+
+
+def test_an_error_that_repeats_at_one_entry_is_damage_even_while_the_node_writes(log, monkeypatch):
+    monkeypatch.setattr(raft_store, "last_transaction", mock.Mock(side_effect=[1, 1, 2, 3, 3, 4]))
+    log.write_bytes(log_of([entry(0, b"no block"), entry(0, block(7))]))
+    entries, error = raft_store.scan(str(log))
+    assert entries == [(2, 2, 7)] and "not an ev-node block" in error
+
+
+def test_the_last_vote(tmp_path):
+    path = str(tmp_path / raft_store.STABLE)
+    with pytest.raises(raft_store.RaftStoreError, match="is missing"):
+        raft_store.read_vote(path)
+    write_vote(tmp_path, 300, "node-2:5001")
+    assert raft_store.read_vote(path) == (300, "node-2:5001")

@@ -311,3 +311,8 @@ def test_silent_sequencer_has_the_last_block_before_the_cutover() -> None:
 
 def test_requested_rollback_never_skips_the_joiners_confirmation() -> None:
     assert check(running(20, 0), left(20, 0), left(20, 0)) == ACCEPTED
+
+
+def test_blocks_in_partly_readable_raft_files_prevent_a_rollback_too() -> None:
+    readings = running(20, 20), silent(20, None, min_logged_height=30), silent(20, None)
+    assert "The Raft logs have blocks 21 to 30" in check(*readings)["refused"]
