@@ -254,7 +254,7 @@ model: $(VENV)/.ready ## model-check the cutover and the rollback with five memb
 	$(PYTHON) -m lab.model
 
 # These need the test packages, not only those of a lab.
-conformance scenarios bench bench-clients chaos trips stalls changes leaders power preflight-matrix: $(VENV)/.ready
+conformance scenarios bench bench-clients chaos trips stalls changes leaders snapshots power preflight-matrix: $(VENV)/.ready
 
 .PHONY: conformance
 conformance: standin ## test the behaviour of the stand-in node, or of EVNODE_BINARY
@@ -319,7 +319,7 @@ conformance-and-scenarios:
 proxy-image:
 	LAB_PACKAGES=haproxy $(NICE) $(LAB) image >/dev/null
 
-stalls leaders power: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
+stalls leaders snapshots power: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
 
 .PHONY: bench
 bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
@@ -346,6 +346,10 @@ stalls: standin ## freeze one node briefly during cutovers [EVNODE_BINARY=… DA
 .PHONY: leaders
 leaders: standin ## kill the leader while it replicates a block, N times for each RTT; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(call own-lab,leaders) $(PYTHON) -m lab.chaos.leaders --block-ms $(BLOCK_MS) $(call count,--kills)
+
+.PHONY: snapshots
+snapshots: standin ## elect a member that has blocks only in a Raft snapshot, N times; N=5 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
+	LAB_NAME=$(call own-lab,snapshots) $(PYTHON) -m lab.chaos.snapshots --block-ms $(BLOCK_MS) $(call count,--elections)
 
 .PHONY: power
 power: standin ## cut the power of all members N times, losing unflushed data; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]

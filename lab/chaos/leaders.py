@@ -23,20 +23,26 @@ from typing import NamedTuple
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_store
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import stat_fields
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from lab import chain, delay, fleet, full_node, machine, network, slow_disk
 from lab.chaos.runner import ChaosRunner, repeat
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Host, Settings
 from lab.shell import wait_for
-from lab.testkit import history, ledger
+from lab.testkit import guard, history, ledger
+from lab.testkit.light_traffic import light_traffic
 
 OUTPUT_DIR = CHECKOUT / "build" / "leaders"
 ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
 MEMBERS = 3
 _STABLE_S = 2.0
 """How long all members must be in sync before a leader is killed."""
-_INTERVENTION_MESSAGE = "This member is the leader "
+_MAX_LAG = 3
+_SLOW_S = 5.0
+"""The journals of a longer failover are kept."""
+_CPU_SAMPLE_S = 20.0
+_INTERVENTION_MESSAGE = " the leader "
 """What a guard logs if its member is missing a block, or may be."""
 
 
@@ -69,12 +75,12 @@ class KillOptions(NamedTuple):
     """Whether a follower that has the block is also killed, and stands for election right after its restart."""
 
 
-def prepare(runner: ChaosRunner, block_ms: int = 1000) -> None:
+def prepare(runner: ChaosRunner, block_ms: int = 1000, members: int = MEMBERS) -> None:
     """Create a cluster with the shortest Raft timeouts that the collection ever sets, followed by a full node."""
     whole_lab = runner.lab
     fleet.down(whole_lab)
     chain.up(whole_lab, {"node.block_time": f"{block_ms}ms"})
-    runner.lab = lab = dataclasses.replace(whole_lab, size=MEMBERS)
+    runner.lab = lab = dataclasses.replace(whole_lab, size=members)
     runner.members = lab.hosts
     fleet.write_inventory(lab)
     unit = f"{lab.layout.unit}.service"
@@ -87,19 +93,24 @@ def prepare(runner: ChaosRunner, block_ms: int = 1000) -> None:
     outcome = runner.play("settings")
     if outcome.code != 0:
         raise LabError(f"the cluster did not get its settings: {outcome.errors()}")
-    for host in whole_lab.hosts[MEMBERS : MEMBERS + 1]:
+    for host in whole_lab.hosts[members : members + 1]:
         full_node.start(lab, host, runner.controller)
 
 
-def kill_leader(runner: ChaosRunner, round_trip_ms: float, rng: random.Random, kill_options: KillOptions) -> LeaderKill:
+def kill_leader(
+    runner: ChaosRunner, blocks: ledger.Ledger, round_trip_ms: float, rng: random.Random, kill_options: KillOptions
+) -> LeaderKill:
     """Kill the leader at a random time between the arrival of its block and the arrival of the acknowledgement."""
     lab, successor = runner.lab, ""
     unit = f"{lab.layout.unit}.service"
-    leader = lab.host(_wait_for_stable_leader(lab))
-    with delay.between_hosts(lab, round_trip_ms / 2000), slow_disk.delay_fsync(lab, kill_options.disk_s):
+    interventions = _count_interventions(lab)
+    with contextlib.ExitStack() as conditions:
+        conditions.enter_context(light_traffic(lab))
+        conditions.enter_context(delay.between_hosts(lab, round_trip_ms / 2000))
+        leader = lab.host(_wait_for_stable_leader(lab))
+        conditions.enter_context(slow_disk.delay_fsync(lab, kill_options.disk_s))
         node = machine.pids(leader, unit)
         logs = {host: ledger.raft_log(lab, host) for host in lab.hosts if host != leader}
-        interventions = _count_interventions(lab)
         height = _wait_for_next_block(list(logs.values()))
         time.sleep(rng.uniform(0, round_trip_ms / 2000 + kill_options.disk_s))
         _kill(node)
@@ -114,7 +125,8 @@ def kill_leader(runner: ChaosRunner, round_trip_ms: float, rng: random.Random, k
     history.wait_for_height(lab, height + 1, observers)
     tip = min(history.height(lab, host) or 0 for host in observers)
     problems = history.disagreements(lab, max(1, height - 5), tip, observers) + history.find_double_signing(lab)
-    if problems:
+    problems += blocks.find_second_blocks(height - 5)
+    if problems or downtime > _SLOW_S:
         runner.keep_logs(f"{round_trip_ms:g}-{height}")
     return LeaderKill(
         round_trip_ms, leader.name, height, _count_interventions(lab) - interventions, downtime, problems, successor
@@ -123,7 +135,7 @@ def kill_leader(runner: ChaosRunner, round_trip_ms: float, rng: random.Random, k
 
 def _full_nodes(lab: Settings) -> list[Host]:
     """Return the full node outside the cluster, if the lab has one."""
-    return [host for host in lab.all_hosts[MEMBERS : MEMBERS + 1] if machine.is_on(host)]
+    return [host for host in lab.all_hosts[lab.size : lab.size + 1] if machine.is_on(host)]
 
 
 def _kill(pids: Iterable[int]) -> None:
@@ -142,14 +154,14 @@ def _request_election(lab: Settings, host: Host) -> bool:
 
 
 def _wait_for_stable_leader(lab: Settings) -> str:
-    """Return the leader once all members have been within one block of each other for _STABLE_S."""
+    """Return the leader once all members have been within _MAX_LAG blocks of each other for _STABLE_S."""
     since, leader = time.monotonic(), ""
 
     def instability() -> str | None:
         nonlocal since, leader
         heights, leading = [history.height(lab, host) for host in lab.hosts], history.leaders(lab)
         known = [height for height in heights if height is not None]
-        if len(leading) != 1 or leading[0] != leader or len(known) < len(heights) or max(known) - min(known) > 1:
+        if leading != [leader] or len(known) < len(heights) or max(known) - min(known) > _MAX_LAG:
             since, leader = time.monotonic(), next(iter(leading), "")
         return None if leader and time.monotonic() - since >= _STABLE_S else f"heights {heights}, leaders {leading}"
 
@@ -177,11 +189,25 @@ def _wait_for_next_block(logs: Sequence[TrustedPath]) -> int:
 
 def _count_interventions(lab: Settings) -> int:
     """Count how often the guards have logged that their member is missing a block."""
-    unit = f"evnode-guard-{lab.layout.unit}.service"
-    logs = [
-        machine.execute(host, ["journalctl", "--quiet", f"--unit={unit}", "--output=cat"]).stdout for host in lab.hosts
-    ]
-    return sum(text.count(_INTERVENTION_MESSAGE) for text in logs)
+    return sum(guard.read_warnings(lab, host).count(_INTERVENTION_MESSAGE) for host in lab.hosts)
+
+
+def print_cpu_use(lab: Settings) -> None:
+    """Print the CPU time of each member's node, guard and watch service, under traffic and without a fault."""
+    leader = _wait_for_stable_leader(lab)
+    units = [f"{prefix}{lab.layout.unit}.service" for prefix in ("", "evnode-guard-", "evnode-watch-")]
+
+    def read_ticks(host: Host, unit: str) -> int:
+        return sum(int(ticks) for pid in machine.pids(host, unit) for ticks in stat_fields(f"/proc/{pid}/stat")[11:13])
+
+    with light_traffic(lab):
+        before = {(host, unit): read_ticks(host, unit) for host in lab.hosts for unit in units}
+        time.sleep(_CPU_SAMPLE_S)
+        ticks = {key: read_ticks(*key) - earlier for key, earlier in before.items()}
+    for host in lab.hosts:
+        node, guarding, watch = (ticks[host, unit] / os.sysconf("SC_CLK_TCK") / _CPU_SAMPLE_S for unit in units)
+        role = "leader" if host.name == leader else "follower"
+        print(f"CPU of a {role}: node {node:.1%}, guard {guarding:.1%}, watch service {watch:.1%}", flush=True)
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -190,6 +216,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     parser.add_argument("--kills", type=int, default=20, help="kills for each RTT (N)")
     parser.add_argument("--trips", default=",".join(f"{rtt:g}" for rtt in ROUND_TRIPS_MS), help="RTTs in ms")
     parser.add_argument("--block-ms", type=int, default=1000, help="the chain's block time (BLOCK_MS)")
+    parser.add_argument("--members", type=int, choices=(3, 5), default=MEMBERS, help="5 needs LAB_HOSTS=5")
     parser.add_argument("--disk-ms", type=float, default=0, help="delay added to each fsync")
     parser.add_argument("--restarts", action="store_true", help="the next leader stands right after its own restart")
     parser.add_argument("--seed", type=int, default=0)
@@ -197,10 +224,18 @@ def main(argv: Sequence[str] | None = None) -> int:
     rtts, rng = [float(word) for word in options.trips.split(",")], random.Random(options.seed)
     kill_options = KillOptions(options.disk_ms / 1000, options.restarts)
 
-    def case(runner: ChaosRunner, number: int) -> LeaderKill:
-        return kill_leader(runner, rtts[(number - 1) // options.kills], rng, kill_options)
+    blocks: ledger.Ledger
 
-    kills = repeat(OUTPUT_DIR, lambda runner: prepare(runner, options.block_ms), options.kills * len(rtts), case)
+    def begin(runner: ChaosRunner) -> None:
+        nonlocal blocks
+        prepare(runner, options.block_ms, options.members)
+        blocks = ledger.Ledger(runner.lab)
+        print_cpu_use(runner.lab)
+
+    def case(runner: ChaosRunner, number: int) -> LeaderKill:
+        return kill_leader(runner, blocks, rtts[(number - 1) // options.kills], rng, kill_options)
+
+    kills = repeat(OUTPUT_DIR, begin, options.kills * len(rtts), case)
     for rtt in rtts:
         at_rtt = [kill for kill in kills if kill.round_trip_ms == rtt]
         downtimes = [kill.downtime_s for kill in at_rtt]

@@ -18,14 +18,14 @@ from lab.testkit import history
 _MAX_STORE_BYTES = 1 << 24  # a store that was not closed is a sparse file of 2 GiB
 
 
-def _add_drop_in(lab: Settings, host: Host, setting: str) -> None:
+def add_drop_in(lab: Settings, host: Host, setting: str) -> None:
     directory = machine.root(host) / f"run/systemd/system/{lab.layout.unit}.service.d"
     directory.mkdir(parents=True, exist_ok=True)
     (directory / "zzz-lab.conf").write_text(f"[Service]\n{setting}\n", encoding="utf-8")
     machine.execute(host, ["systemctl", "daemon-reload"])
 
 
-def _find_in_home(lab: Settings, host: Host, pattern: str) -> Path:
+def find_in_home(lab: Settings, host: Host, pattern: str) -> Path:
     (path,) = (machine.root(host) / lab.layout.home.lstrip("/")).rglob(pattern)
     return path
 
@@ -33,13 +33,13 @@ def _find_in_home(lab: Settings, host: Host, pattern: str) -> Path:
 def build_binary_with_renamed_log(lab: Settings, host: Host, path: Path) -> None:
     """Write a binary that calls its Raft log differently, and let the host's unit convert the log before each start."""
     path.write_bytes(chain.binary(lab).read_bytes().replace(b"raft-log.db", b"raft-new.db"))
-    raft_dir = Path("/") / _find_in_home(lab, host, "raft-log.db").parent.relative_to(machine.root(host))
-    _add_drop_in(lab, host, f"ExecStartPre=/bin/cp {raft_dir}/raft-log.db {raft_dir}/raft-new.db")
+    raft_dir = Path("/") / find_in_home(lab, host, "raft-log.db").parent.relative_to(machine.root(host))
+    add_drop_in(lab, host, f"ExecStartPre=/bin/cp {raft_dir}/raft-log.db {raft_dir}/raft-new.db")
 
 
 def _truncate_store(lab: Settings, host: Host, height: int) -> None:
     """Remove all that was written to a stopped node's block store after the block at `height`."""
-    with _find_in_home(lab, host, "standin/000001.vlog").open("r+b") as store:
+    with find_in_home(lab, host, "standin/000001.vlog").open("r+b") as store:
         text = store.read(_MAX_STORE_BYTES).decode()
         decoder, end = json.JSONDecoder(), 0
         batch: dict[str, object] = {}
@@ -48,11 +48,22 @@ def _truncate_store(lab: Settings, host: Host, height: int) -> None:
         store.truncate(len(text[:end].encode()))
 
 
-def _slow_down(lab: Settings, host: Host, block_time_s: int) -> None:
+def raft_config(lab: Settings, host: Host) -> Path:
+    return machine.root(host) / f"etc/evnode-ha/{lab.layout.unit}/raft/evnode.yaml"
+
+
+def read_warnings(lab: Settings, host: Host) -> str:
+    """Return the interventions and errors that a host's guard has logged."""
+    command = ["journalctl", "--output=cat", "--priority=warning", f"--unit=evnode-guard-{lab.layout.unit}.service"]
+    return machine.execute(host, command).stdout
+
+
+def slow_down(lab: Settings, host: Host, block_time_s: int | None) -> None:
     """Give the node, but not its guard, a long block time, and Raft timeouts that a busy machine does not exceed."""
-    path = machine.root(host) / f"etc/evnode-ha/{lab.layout.unit}/raft/evnode.yaml"
+    path = raft_config(lab, host)
     config = yaml.safe_load(path.read_text(encoding="utf-8"))
-    config["node"]["block_time"] = f"{block_time_s}s"
+    if block_time_s:
+        config["node"]["block_time"] = f"{block_time_s}s"
     config["raft"].update(dict.fromkeys(("heartbeat_timeout", "election_timeout", "leader_lease_timeout"), "5s"))
     path.write_text(yaml.safe_dump(config), encoding="utf-8")
 
@@ -76,8 +87,8 @@ def elect_leader_that_lacks_blocks(lab: Settings, *, block_time_s: int) -> tuple
     for host in (absent, leader):
         machine.execute(host, ["systemctl", "stop", unit])
     _truncate_store(lab, leader, height - 1)
-    _add_drop_in(lab, leader, "Restart=no")
+    add_drop_in(lab, leader, "Restart=no")
     for host in (voter, leader):
-        _slow_down(lab, host, block_time_s)
+        slow_down(lab, host, block_time_s)
         machine.execute(host, ["systemctl", "start", unit])
     return leader, height

@@ -15,7 +15,7 @@ import pytest
 from lab import chain, machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import alerts, guard, history
+from lab.testkit import alerts, guard, history, power, snapshot_gap
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
@@ -94,17 +94,40 @@ def test_upgrade_stops_if_the_guard_cannot_read_the_raft_log(
     assert repaired.code == 0 and "has no guard" not in repaired.text, repaired.tail()
 
 
+def test_guard_kills_a_leader_that_has_blocks_only_in_a_raft_snapshot(lab: Settings) -> None:
+    """The leader's block time is longer than the one that its guard knows, as a margin for a busy machine."""
+    gap, unit = snapshot_gap.create(lab), f"{lab.layout.unit}.service"
+    config = guard.raft_config(lab, gap.member)
+    original = config.read_bytes()
+    guard.slow_down(lab, gap.member, 10)
+    snapshot_gap.elect(lab, gap)
+
+    def pending() -> str | None:
+        warnings = guard.read_warnings(lab, gap.member)
+        is_decided = f"block {gap.height}. The node was killed" in warnings or history.find_double_signing(lab)
+        return None if is_decided else f"leaders {history.leaders(lab)}: {warnings}"
+
+    wait_for("the guard to intervene, or a block to be signed again", pending, timeout=180, interval=1)
+    history.wait_for_height(lab, gap.height + 1, [gap.member, gap.voter], timeout=240)
+    assert history.find_double_signing(lab) == []
+    config.write_bytes(original)
+    for host in lab.hosts:
+        machine.execute(host, ["systemctl", "restart" if host == gap.member else "start", unit])
+    power.wait_for_leader(lab)
+    assert history.disagreements(lab, gap.stored, gap.height + 1) == []
+
+
 def test_guard_kills_a_leader_that_would_sign_a_height_again(lab: Settings) -> None:
     """This must be the last test: it leaves the cluster without a quorum.
 
     The guard acts within the chain's block time of 1 s. The leader's own is longer, as a margin for a busy machine.
     """
+    earlier = {host: guard.read_warnings(lab, host) for host in lab.hosts}
     leader, height = guard.elect_leader_that_lacks_blocks(lab, block_time_s=45)
     unit = f"{lab.layout.unit}.service"
 
     def read_warnings() -> str:
-        command = ["journalctl", "--output=cat", "--priority=warning", f"--unit=evnode-guard-{unit}"]
-        return machine.execute(leader, command).stdout
+        return guard.read_warnings(lab, leader).removeprefix(earlier[leader])
 
     def pending() -> str | None:
         is_decided = "The node was killed" in read_warnings() or history.find_double_signing(lab)

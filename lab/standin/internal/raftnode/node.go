@@ -94,6 +94,9 @@ func libraryConfig(cfg *settings.Config, log zerolog.Logger) *raft.Config {
 	if c.SnapshotThreshold > 0 {
 		out.SnapshotThreshold = c.SnapshotThreshold
 	}
+	if interval, err := time.ParseDuration(os.Getenv("STANDIN_SNAPSHOT_INTERVAL")); err == nil {
+		out.SnapshotInterval = interval
+	}
 	if c.TrailingLogs > 0 {
 		out.TrailingLogs = c.TrailingLogs
 	}
