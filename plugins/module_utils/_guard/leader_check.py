@@ -191,11 +191,16 @@ class LeaderCheck:
         term = self._term
         term.node.poll()
         term.idle_at = max(term.idle_at, term.node.refused_at)
-        if term.node.has_led and not term.is_leadership_recorded:
-            term.is_leadership_recorded = True
+        if term.node.has_led:
+            self._record_leadership()
+        return not term.node.cannot_lead
+
+    def _record_leadership(self) -> None:
+        """Keep the node's next exit from counting as a crash."""
+        if not self._term.is_leadership_recorded:
+            self._term.is_leadership_recorded = True
             with contextlib.suppress(HaError):
                 write_atomic(join(self._config.directory, HAS_LED), b"", mode=0o644)
-        return not term.node.cannot_lead
 
     def _may_lead(self) -> bool:
         """A node that responds on neither port can still produce blocks, so only evidence can clear it."""
@@ -223,6 +228,7 @@ class LeaderCheck:
         """Kill the node before it signs ``height``. Return False if that has to be tried again."""
         term = self._term
         if self._process.kill(term.pid):
+            self._record_leadership()
             logger.warning(
                 "%s %s The node was killed.%s", ELECTION, reason, self._transfer_leadership(_FOLLOWER_START_S)
             )

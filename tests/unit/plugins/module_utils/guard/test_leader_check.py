@@ -356,6 +356,7 @@ def test_a_node_that_may_have_won_is_killed_in_time_if_no_port_responds(member, 
     at, event = member.run()[0]
     assert event == KILLED and at < 0.05 + block_time_s
     assert "may be the leader and does not report its height, so it may lack block 205" in caplog.text
+    assert (member.directory / HAS_LED).exists(), "the kill is no crash"
 
 
 @pytest.mark.parametrize(("voted_in", "has_follower_role"), [(2, False), (4, False), (3, True)])
