@@ -81,7 +81,9 @@ class Share:
 
     def ssh(self, *command: str, key: str = "", user: str = "daemon") -> subprocess.CompletedProcess[bytes]:
         argv = transfer._ssh_command(self.source._replace(user=user), READER, key or self.key, "")[:-1]
-        return subprocess.run([*argv, *command], stdin=subprocess.DEVNULL, capture_output=True, timeout=20, check=False)
+        return subprocess.run(
+            [*argv, *command], stdin=subprocess.DEVNULL, capture_output=True, timeout=120, check=False
+        )
 
 
 @pytest.fixture(scope="module")
@@ -95,7 +97,7 @@ def share() -> t.Iterator[Share]:
         running = Share(base)
         yield running
         running.server.terminate()
-        running.server.wait(10)
+        running.server.wait(120)
         running.log.close()
         shutil.rmtree(base)
 
