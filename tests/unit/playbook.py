@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import os
+import pwd
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping, Sequence
@@ -45,4 +46,6 @@ def _popen_arguments(
         "EVNODE_REPORT_DIR": str(directory / "reports"),
         **environment,
     }
+    if not Path(pwd.getpwuid(os.geteuid()).pw_dir).is_dir():  # an account such as nobody
+        variables.setdefault("ANSIBLE_REMOTE_TMP", str(directory / "home" / "tmp"))
     return argv, {"cwd": directory, "env": variables, "text": True}

@@ -105,6 +105,7 @@ def test_a_full_node_is_started_once(tmp_path: Path, tools: Path, profile: dict[
     assert systemctl_calls(tmp_path) == ["restart -- chain.service"]
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="files get the owners of a member")
 def test_impossible_step_fails_with_one_message(tools: Path, profile: dict[str, t.Any]) -> None:
     result = step("following", profile, tools)
     assert result["failed"] is True
@@ -115,6 +116,7 @@ def test_impossible_step_fails_with_one_message(tools: Path, profile: dict[str, 
     assert "The profile has no yaml_path" in step("installed", profile, tools)["msg"]
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="files get the owners of a member")
 def test_unit_is_installed_once_and_disabled_before_removal(
     tmp_path: Path, tools: Path, profile: dict[str, t.Any]
 ) -> None:

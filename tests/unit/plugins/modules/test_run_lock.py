@@ -11,7 +11,14 @@ import os
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import lock as lock_file
 from ansible_collections.evnode.sequencer_ha.plugins.modules import run_lock
+
+
+@pytest.fixture(autouse=True)
+def _no_ssh_connection(monkeypatch):
+    """The lock searches the parent processes for one, and only root can read them all."""
+    monkeypatch.setattr(lock_file, "connection_of", lambda *_arguments: "")
 
 
 @pytest.fixture

@@ -31,6 +31,8 @@ from tests.unit.plugins.conftest import GROUP, USER
 SECRET = b"0x" + b"5c" * 32 + b"\n"
 PROGRAM = b"\x7fELF"
 
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="the client's directories must belong to root")
+
 
 def tree(directory: Path) -> dict[str, bytes]:
     """Every file below a directory with its content, and every directory."""
@@ -160,6 +162,7 @@ def machine(tmp_path: Path, rpc: Rpc) -> Machine:
     return Machine(root, source, target, Systemd(root / "units" / "geth.service"))
 
 
+@needs_root
 def test_a_client_is_installed_once_and_removed_without_a_trace(machine: Machine) -> None:
     (machine.root / "state" / "chain").mkdir(parents=True)
     before = tree(machine.root)
@@ -181,6 +184,7 @@ def test_a_client_is_installed_once_and_removed_without_a_trace(machine: Machine
     assert client.remove(machine.target, run=machine.systemd) == []
 
 
+@needs_root
 def test_systemd_is_reloaded_once_for_a_new_or_changed_unit(machine: Machine) -> None:
     machine.install()
     assert machine.systemd.done[:2] == ["enable", "start"]  # systemctl enable reloads
@@ -190,6 +194,7 @@ def test_systemd_is_reloaded_once_for_a_new_or_changed_unit(machine: Machine) ->
     assert machine.systemd.done[:2] == ["daemon-reload", "restart"]
 
 
+@needs_root
 def test_a_client_with_libraries_of_its_own_is_removed_with_them(machine: Machine) -> None:
     """The record lists the binary and the directories above it, not each library."""
     (machine.root / "state" / "chain").mkdir(parents=True)
@@ -231,6 +236,7 @@ def test_sidecars_are_installed_and_removed_with_the_client(machine: Machine) ->
     assert tree(machine.root) == before
 
 
+@needs_root
 def test_a_client_of_the_operator_is_left_alone(machine: Machine) -> None:
     assert not client.is_needed(machine.source, machine.target, run=machine.systemd), "one answers"
     silent = machine.target._replace(eth_url="http://127.0.0.1:9")
@@ -248,6 +254,7 @@ def test_a_client_of_the_operator_is_left_alone(machine: Machine) -> None:
     assert tree(machine.root) == before and machine.systemd.active
 
 
+@needs_root
 def test_a_chain_that_was_half_initialized_is_initialized_again(machine: Machine) -> None:
     """With an incomplete database geth would sync mainnet."""
     machine.systemd.loses_power = True
@@ -260,6 +267,7 @@ def test_a_chain_that_was_half_initialized_is_initialized_again(machine: Machine
     assert Path(data, "geth", "chaindata", "genesis").exists()
 
 
+@needs_root
 def test_the_default_jwt_secret_is_next_to_the_database(machine: Machine) -> None:
     data = machine.source.directories[0]
     secret, *others = machine.source.files
@@ -269,6 +277,7 @@ def test_the_default_jwt_secret_is_next_to_the_database(machine: Machine) -> Non
     assert {path.name for path in Path(data, "geth").iterdir()} == {"chaindata", "jwtsecret"}
 
 
+@needs_root
 def test_root_writes_no_binary_into_a_directory_of_the_client(machine: Machine) -> None:
     """The account could redirect the path before the next run."""
     home = f"{machine.root}/srv/client"
@@ -297,6 +306,7 @@ def test_nothing_is_overwritten(machine: Machine) -> None:
         machine.install()
 
 
+@needs_root
 def test_no_account_can_replace_the_files_of_the_other(machine: Machine) -> None:
     shared = f"{machine.source.directories[0]}/jwt.hex"
     source, target = machine.source._replace(jwt_file=shared), machine.target._replace(jwt_file=shared)
@@ -314,6 +324,7 @@ def test_no_account_can_replace_the_files_of_the_other(machine: Machine) -> None
     assert client.refusals(machine.source, inside, run=machine.systemd) == []
 
 
+@needs_root
 def test_the_node_can_use_the_client(machine: Machine, rpc: Rpc) -> None:
     machine.install()
     rpc.secret = b"another"
@@ -335,6 +346,7 @@ def test_the_operators_client_is_tested_without_the_secret(machine: Machine, rpc
     assert refusal and refusal.is_unauthorized and "answered 401" in refusal.found
 
 
+@needs_root
 def test_a_client_port_that_another_process_uses_is_refused(machine: Machine) -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         port = listener.getsockname()[1]
@@ -346,6 +358,7 @@ def test_a_client_port_that_another_process_uses_is_refused(machine: Machine) ->
         assert client.refusals(source, machine.target, run=machine.systemd) == []
 
 
+@needs_root
 def test_settings_that_the_client_changes_are_written_once(machine: Machine) -> None:
     path = f"{machine.source.directories[0]}/reth.toml"
     settings = File(path, "", base64.b64encode(b"[prune]\n").decode())
@@ -356,6 +369,7 @@ def test_settings_that_the_client_changes_are_written_once(machine: Machine) -> 
     assert machine.install() == []
 
 
+@needs_root
 def test_a_copy_that_was_interrupted_is_not_started(machine: Machine) -> None:
     machine.install()
     machine.systemd.active = False

@@ -138,6 +138,7 @@ def test_a_copy_of_the_binary_is_recognized_by_its_flags(machine, tmp_path):
     assert [(stray["home"], stray["aggregator"]) for stray in machine.find()] == [(str(machine.home), True)]
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can enter a container's file system")
 def test_a_containers_home_is_resolved_inside_the_container(machine, tmp_path):
     (tmp_path / "image" / "data" / "config").mkdir(parents=True)
     (tmp_path / "image" / "data" / "config" / "genesis.json").write_text(json.dumps({"chain_id": "c-2"}))
@@ -145,6 +146,7 @@ def test_a_containers_home_is_resolved_inside_the_container(machine, tmp_path):
     assert [stray["chain_id"] for stray in machine.find()] == ["c-2"]
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can enter a container's file system")
 def test_a_containers_links_cannot_reach_host_files(machine, tmp_path):
     """A process with UID 0 in a container is not the host's root."""
     image, outside = tmp_path / "image", tmp_path / "private.json"

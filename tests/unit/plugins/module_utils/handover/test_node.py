@@ -243,6 +243,7 @@ def test_a_holder_of_the_store_is_killed_unless_its_unit_is_spared(tmp_path, mon
     assert (len(processes), -holder.returncode) == ((1, signal.SIGKILL) if killed else (0, signal.SIGTERM))
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
 def test_a_listener_of_another_account_is_reported_and_left_running(tmp_path, monkeypatch, capsys):
     started_by(monkeypatch, "session-3.scope")
     port, run = free_port(), mock.Mock(return_value=Result(0, "User=no-such-account\n", ""))

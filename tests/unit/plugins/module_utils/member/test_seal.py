@@ -59,6 +59,8 @@ with socket.create_server(("127.0.0.1", @PORT@)) as port:
             link.sendall(b"\\xa0\\x84\\xa2ID\\xa1n\\xa4Addr\\xa1a\\xa4Term\\x01\\xa7LastLog\\x01")
 """
 
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can run the node as the service account")
+
 
 @pytest.fixture
 def joiner(tmp_path, monkeypatch):
@@ -83,6 +85,7 @@ def joiner(tmp_path, monkeypatch):
     )
 
 
+@needs_root
 def test_any_change_to_the_directory_invalidates_the_seal(joiner, tmp_path):
     changed, state = seal.seal(joiner)
     assert (changed, state.ok) == (True, True)
@@ -94,6 +97,7 @@ def test_any_change_to_the_directory_invalidates_the_seal(joiner, tmp_path):
     assert not state.ok and "has changed since it was sealed" in state.reason
 
 
+@needs_root
 def test_the_node_runs_once_in_raft_mode_with_a_temporary_home_and_signer(joiner, tmp_path):
     assert seal.seal(joiner, check=True)[0] is True
     assert not (tmp_path / "raft").exists() and not (tmp_path / "state").exists()
@@ -111,6 +115,7 @@ def test_the_node_runs_once_in_raft_mode_with_a_temporary_home_and_signer(joiner
     assert not (tmp_path / "seen").exists()
 
 
+@needs_root
 def test_data_in_the_home_is_detected_once_per_binary(joiner, tmp_path):
     joiner.profile["binary_sha256"] = "first"
     assert isolated_node.data_in_home(joiner, ROOT) == []
@@ -121,6 +126,7 @@ def test_data_in_the_home_is_detected_once_per_binary(joiner, tmp_path):
     assert not os.path.exists(joiner.raft_dir)
 
 
+@needs_root
 def test_a_node_that_exits_is_reported_with_its_error_and_can_be_sealed_later(joiner, tmp_path):
     (tmp_path / "complaint").write_text("local bind address is not advertisable")
     with pytest.raises(HaError, match=r"had not written the membership into its Raft log after .* not advertisable"):
@@ -152,6 +158,7 @@ def test_sealing_limits_the_output_and_leaves_no_process_behind(joiner, tmp_path
     assert stat_fields(f"/proc/{(tmp_path / 'pid').read_text().strip()}/stat")[:1] in ([], ["Z"])
 
 
+@needs_root
 def test_an_interrupted_sealing_is_redone(joiner, tmp_path):
     (tmp_path / "raft").mkdir()
     (tmp_path / "raft" / "raft-log.db").write_bytes(SEALED_LOG)
@@ -265,6 +272,7 @@ def test_an_invalid_record_does_not_count_as_sealed(tmp_path, record):
     assert not seal.sealed_state(str(tmp_path), "chain", str(tmp_path)).ok
 
 
+@needs_root
 def test_a_seal_is_valid_only_for_its_private_directory(joiner, tmp_path):
     seal.seal(joiner)
     assert (tmp_path / "raft").stat().st_mode & 0o777 == 0o700
@@ -274,6 +282,7 @@ def test_a_seal_is_valid_only_for_its_private_directory(joiner, tmp_path):
         assert not seal.sealed_state(joiner.state_dir, "ev-node", joiner.raft_dir).ok
 
 
+@needs_root
 def test_the_detected_data_in_the_home_can_be_read_without_running_the_node(joiner, tmp_path):
     joiner.profile["binary_sha256"] = "first"
     assert isolated_node.recorded_data_in_home(joiner.state) == []
@@ -283,6 +292,7 @@ def test_the_detected_data_in_the_home_can_be_read_without_running_the_node(join
     assert os.stat(joiner.state).st_mode & 0o777 == 0o700
 
 
+@needs_root
 def test_the_highest_block_of_a_log_need_not_be_the_newest(joiner, tmp_path):
     seal.seal(joiner)
     assert seal.highest_block(joiner.state_dir, "ev-node") == (0, None)

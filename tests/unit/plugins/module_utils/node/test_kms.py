@@ -44,6 +44,7 @@ def test_the_public_key_is_read_with_the_nodes_own_settings(tmp_path):
     assert found["command"] == f"aws {words.strip()}"
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs a second account")
 def test_gcloud_gets_the_credentials_file_and_a_temporary_home(tmp_path):
     search_path = write_tool(
         tmp_path, "gcloud", f'echo "$CLOUDSDK_AUTH_CREDENTIAL_FILE_OVERRIDE $HOME $*" > {tmp_path}/said'

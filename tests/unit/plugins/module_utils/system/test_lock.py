@@ -39,7 +39,7 @@ def path(tmp_path):
 
 
 def write_lock(path, holder, connection="10.0.0.2 50000 10.0.0.1 22"):
-    lock.acquire(path, holder)
+    lock.acquire(path, holder, proc=f"{path}.no-processes")
     record = {**lock.read(path), "connection": connection}
     with open(path, "w", encoding="utf-8") as file:
         json.dump(record, file)
