@@ -30,8 +30,6 @@ class ActionModule(ActionBase):
         _result, options = self.validate_argument_spec(
             argument_spec={
                 "about": {"type": "str", "required": True, "choices": sorted(DECISIONS)},
-                "needs": {"type": "dict", "default": {}},
-                "uses": {"type": "dict", "default": {}},
                 "values": {"type": "dict", "default": {}},
             }
         )
@@ -39,16 +37,15 @@ class ActionModule(ActionBase):
         # Messages print the next command as it has to be typed where this run was started.
         commands = {**{tag: typed_command(tag) for tag in TAG_COMMANDS}, "migrate": typed_command()}
         values = {"has_extra_vars": bool(context.CLIARGS.get("extra_vars")), **options["values"]}
-        run = Run(
-            task_vars, self._task.tags, needs=options["needs"], uses=options["uses"], values=values, commands=commands
-        )
+        declared = DECISIONS[options["about"]]
+        run = Run(task_vars, self._task.tags, config_from=declared.config_from, values=values, commands=commands)
         with secrets_hidden(run):
             try:
                 decision: dict[str, t.Any] = decide(options["about"], run)
             except HaError as exc:
                 result.update(failed=True, msg=localize(run.settings.hide(exc.message)))
                 return result
-        kind = t.get_type_hints(DECISIONS[options["about"]], include_extras=True).get("return")
+        kind = t.get_type_hints(declared.function, include_extras=True).get("return")
         decision = mask_result(decision, kind, run.settings.hide)
         decision.update({key: localize(decision[key]) for key in ("table", "sentence") if decision.get(key)})
         if decision.get("lines"):

@@ -14,6 +14,7 @@ from ..module_utils._member.member import profile_of, rewrite_for_member
 from ..module_utils._node.flags import execution_url
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config.sources import find_material
+from ..plugin_utils._run.registered import Result
 from ..plugin_utils._run.run import Run
 
 _NODE = ("unit", "user", "group", "home", "jwt_file")
@@ -47,7 +48,7 @@ class ActionModule(ActionBase):
             "address": member["address"],
         }
         module_args = {**self._task.args, "node": node}
-        source = (run.results.get("provision_client_source", run.sequencer) or {}).get("source")
+        source = (run.results.get(Result.PROVISION_CLIENT_SOURCE, run.sequencer) or {}).get("source")
         if name != run.sequencer and source:
             module_args["source"] = base64.b64encode(json.dumps(source).encode()).decode()
         with secrets_hidden(run):

@@ -31,6 +31,7 @@ from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._restore import gate
 from ..plugin_utils._restore.plan import Restore, build_restore
 from ..plugin_utils._restore.source import Source, confirmed_overrides, from_backup, read_home
+from ..plugin_utils._run.registered import Result
 from ..plugin_utils._run.run import Run
 
 _POLL_INTERVAL_S = 2.0
@@ -116,7 +117,7 @@ class ActionModule(ActionBase):
 
     def _produce(self, restore: Restore) -> dict[str, t.Any]:
         run, height = self._run, 0
-        if run.results.get("restore_checked", run.sequencer)["mode"] != Mode.SINGLE:
+        if run.results.get(Result.RESTORE_CHECKED, run.sequencer)["mode"] != Mode.SINGLE:
             sync: Sync = self._call("synced", restore)["sync"]
             gate.require_confirmation(run, sync, restore.signer_address)
             height = sync["height"]

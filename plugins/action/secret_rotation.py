@@ -15,6 +15,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.remote import call, member_options, secrets_hidden
 from ..plugin_utils._config.signer_file import reencrypt, trim
+from ..plugin_utils._run.registered import Result
 from ..plugin_utils._run.run import Run
 
 _MAX_BYTES = 1 << 16
@@ -65,7 +66,7 @@ class ActionModule(ActionBase):
 def _key_and_passphrase(run: Run, new_passphrase: bytes) -> tuple[bytes, bytes]:
     """Return the re-encrypted signer.json and the passphrase file. A sequencer that is already rotated keeps both."""
     profile = run.sequencer_profile
-    read = run.results.get("secrets_read", run.sequencer)
+    read = run.results.get(Result.SECRETS_READ, run.sequencer)
     files = {file["path"]: base64.b64decode(file["content"]) for file in read["files"]}
     key, passphrase = files[profile["signer"]["path"]], files[str(profile["passphrase_file"])]
     is_same = trim(passphrase) == trim(new_passphrase)

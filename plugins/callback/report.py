@@ -38,7 +38,7 @@ from pathlib import Path
 from ansible import context
 from ansible.plugins.callback import CallbackBase
 
-from ..plugin_utils._output.report import Commands, Decisions, page, report
+from ..plugin_utils._output.report import REPORTED, Commands, Decisions, page, report
 from ..plugin_utils._output.stages import Stages, TaskResult
 from ..plugin_utils._output.typed_command import typed_command
 
@@ -60,10 +60,10 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_ok(self, result: t.Any) -> None:
         self._stages.ok(result)
         outcome = TaskResult.of(result)
-        if outcome.task.action == "evnode.sequencer_ha.decide":
+        if outcome.task.action == "evnode.sequencer_ha.decide" and (key := REPORTED.get(outcome.data["about"])):
             # Keep the first description of the chain, from before any change, even if a later stage reads it again.
-            keep = self._decisions.setdefault if outcome.data["about"] == "chain" else self._decisions.__setitem__
-            keep(outcome.data["about"], outcome.data)
+            keep = self._decisions.setdefault if key == "chain" else self._decisions.__setitem__
+            keep(key, outcome.data)
 
     def v2_runner_on_failed(self, result: t.Any, ignore_errors: bool = False) -> None:
         self._stages.failed(result, ignored=ignore_errors)

@@ -6,7 +6,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+import typing as t
+from collections.abc import Callable, Mapping, Sequence
 
 from ...module_utils._system.errors import HaError
 from .._clients.path import require_client_path
@@ -15,7 +16,7 @@ from .._discovery.chain import describe_chain
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
 from .._operations.backup import backup_member
-from .._operations.drill import after_fault, before_drill, measure_drill, require_clients_routed
+from .._operations.drill import check_da_before_drill, measure_drill, require_clients_routed, require_da_published
 from .._operations.gates import (
     check_leadership_transfer,
     check_maintenance_stop,
@@ -28,57 +29,76 @@ from .._operations.inspection import evaluate_inspection
 from .._operations.outage import recover_from_outage
 from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
-from .._operations.restart import require_access, restart_order, restart_report, restart_scope
+from .._operations.restart import require_da_access, restart_order, restart_report, restart_scope
 from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_steps, rollback_warnings
 from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
+from .._run.registered import Result
 from .._run.request import request
 from .._run.results import Registered
 from .._run.run import Run
 
-DECISIONS: dict[str, Callable[[Run], Mapping[str, object] | None]] = {
-    "rollback_outcome": rollback_outcome,
-    "backup": backup_member,
-    "chain": describe_chain,
-    "client_path": require_client_path,
-    "clients_routed": require_clients_routed,
-    "config": check_config,
-    "config_applied": report_restarts,
-    "cutover": cutover_outcome,
-    "da_access": require_access,
-    "da_drill": before_drill,
-    "da_published": after_fault,
-    "da_rollback": rollback_warnings,
-    "drill": measure_drill,
-    "health": summarize_run,
-    "inspection": evaluate_inspection,
-    "lead": check_leadership_transfer,
-    "spare_member": require_spare_member,
-    "peers_in_sync": require_peers_in_sync,
-    "maintenance": check_maintenance_stop,
-    "revert": plan_revert,
-    "reverted": report_revert,
-    "rollback_lead": plan_transfer_before_rollback,
-    "rollback_repair": plan_repair_before_rollback,
-    "rollback_repaired": require_repaired,
-    "outage": recover_from_outage,
-    "plan": plan_run,
-    "preflight": preflight,
-    "raft_ports": raft_ports,
-    "rebuild": rebuild,
-    "replace": check_replacement,
-    "request": request,
-    "rollback": check_rollback,
-    "rollback_config": check_rollback_config,
-    "restart_steps": restart_order,
-    "restart_scope": restart_scope,
-    "restarted": restart_report,
-    "rollback_steps": lambda run: {"steps": rollback_steps(run)},
-    "approval": check_start,
-    "verify": verify_cluster,
-}
+
+class Decision(t.NamedTuple):
+    """A task requests a decision by the name of its function.
+
+    ``needs``: the results without which it is refused. ``config_from``: the reading of the members' files that it uses.
+    """
+
+    function: Callable[[Run], Mapping[str, object] | None]
+    needs: Sequence[Result]
+    config_from: Result = Result.DISCOVERY_SELF
+
+
+_IN_SYNC = (Result.DISCOVERY_CHAIN, Result.VERIFICATION_REFERENCE, Result.VERIFICATION_CURRENT)
+_DECLARED = (
+    Decision(backup_member, _IN_SYNC),
+    Decision(check_config, [Result.DISCOVERY_CHAIN]),
+    Decision(check_da_before_drill, [Result.DISCOVERY_CHAIN, Result.DRILL_DA_STATUS]),
+    Decision(check_leadership_transfer, _IN_SYNC),
+    Decision(check_maintenance_stop, _IN_SYNC),
+    Decision(check_replacement, _IN_SYNC),
+    Decision(check_rollback, [Result.DISCOVERY_CHAIN, Result.ROLLBACK_STATUS]),
+    Decision(check_rollback_config, [Result.DISCOVERY_CHAIN]),
+    Decision(check_start, [Result.DISCOVERY_CHAIN]),
+    Decision(cutover_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
+    Decision(describe_chain, [Result.DISCOVERY_SELF]),
+    Decision(evaluate_inspection, [Result.PLAN_MEMBER]),
+    Decision(measure_drill, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_CURRENT, Result.DRILL_AFTER]),
+    Decision(plan_repair_before_rollback, _IN_SYNC),
+    Decision(plan_revert, [Result.DISCOVERY_CHAIN, Result.RESTART_SCOPE, Result.RESTART_ORDERED]),
+    Decision(plan_run, [Result.DISCOVERY_CHAIN]),
+    Decision(plan_transfer_before_rollback, _IN_SYNC),
+    Decision(preflight, [Result.DISCOVERY_CHAIN, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT]),
+    Decision(raft_ports, [Result.RAFT_PORTS_READ]),
+    Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS]),
+    Decision(
+        recover_from_outage, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]
+    ),
+    Decision(
+        report_restarts, [Result.NODE_CONFIG_CHECKED, Result.NODE_CONFIG_REREAD], config_from=Result.NODE_CONFIG_REREAD
+    ),
+    Decision(report_revert, [Result.DISCOVERY_CHAIN, Result.RESTART_ORDERED, Result.RESTART_REVERT]),
+    Decision(request, []),
+    Decision(require_client_path, [Result.DISCOVERY_CHAIN]),
+    Decision(require_clients_routed, [Result.DRILL_CLIENTS]),
+    Decision(require_da_access, [Result.VERIFICATION_DA_ACCESS]),
+    Decision(require_da_published, [Result.DRILL_SUBMISSION]),
+    Decision(require_peers_in_sync, _IN_SYNC),
+    Decision(require_repaired, _IN_SYNC),
+    Decision(require_spare_member, _IN_SYNC),
+    Decision(restart_order, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED]),
+    Decision(restart_report, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED]),
+    Decision(restart_scope, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE]),
+    Decision(rollback_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
+    Decision(rollback_steps, [Result.DISCOVERY_CHAIN]),
+    Decision(rollback_warnings, []),
+    Decision(summarize_run, [Result.VERIFICATION_HEALTH], config_from=Result.VERIFICATION_HEALTH),
+    Decision(verify_cluster, [Result.VERIFICATION_STATUS]),
+)
+DECISIONS = {decision.function.__name__: decision for decision in _DECLARED}
 
 
 def decide(about: str, run: Run) -> dict[str, object]:
@@ -89,18 +109,16 @@ def decide(about: str, run: Run) -> dict[str, object]:
     # A host that discovery could not reach runs no further tasks.
     reached = [name for name, result in run.results.discovered.items() if not _is_unreachable(result)]
     missing = [
-        variable
-        for variable in run.needs.values()
-        if run.variable(variable) is None
-        and reached
-        and all(run.results.get(variable, name) is None for name in reached)
+        variable.value
+        for variable in DECISIONS[about].needs
+        if run.result(variable) is None and reached and all(run.results.get(variable, name) is None for name in reached)
     ]
     if missing:
         raise HaError(
             f"This task ({about}) needs the results of earlier tasks, but no member has {', '.join(missing)}. Select "
             "stages with --tags instead of --start-at-task. This task changed nothing."
         )
-    return dict(DECISIONS[about](run) or {})
+    return dict(DECISIONS[about].function(run) or {})
 
 
 def _is_unreachable(result: Registered | None) -> bool:

@@ -16,6 +16,7 @@ from ansible.plugins.action import ActionBase
 from ...module_utils._system.errors import HaError
 from .._config.dependencies import member_settings
 from .._run.chain import Cluster
+from .._run.registered import Result
 from .._run.run import Run
 
 
@@ -141,7 +142,7 @@ def call(
 
 def member_options(run: Run, cluster: Cluster | None = None) -> dict[str, t.Any]:
     """Return what identifies the task's host as a member, by default of the cluster that discovery has described."""
-    chain, own = run.chain, (run.results.get("host", run.host) or {}).get("sequencer") or {}
+    chain, own = run.chain, (run.results.get(Result.DISCOVERY_SELF, run.host) or {}).get("sequencer") or {}
     # They are read from the running process, and the sequencer's may have been stopped.
     ports = {"client_ports": own["client_ports"]} if own.get("client_ports") else {}
     return {

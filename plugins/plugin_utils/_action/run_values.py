@@ -18,6 +18,7 @@ from .._plan.copy_stop import plan_seed_stop
 from .._preflight import probed_ports
 from .._run.chain import MemberFacts
 from .._run.maintenance import in_maintenance
+from .._run.registered import Result
 from .._run.request import ACTIONS
 from .._run.run import Run
 
@@ -31,7 +32,7 @@ def requested_action(run: Run) -> str:
 def peer_ids(run: Run) -> dict[str, str]:
     """Return the peer ID of each member, empty if it is unknown. Later stages create or read missing node keys."""
     known = dict(run.chain["peer_ids"])
-    for variable in ("provision_unit", "node_config_peer"):
+    for variable in (Result.PROVISION_UNIT, Result.NODE_CONFIG_PEER):
         known.update({name: peer_id for name, peer_id in run.results.parts(variable, "peer_id").items() if peer_id})
     return known
 
@@ -40,7 +41,7 @@ def cluster_rtt_ms(run: Run) -> float:
     """Return the maximum RTT that this run measured, else the one recorded for the cluster, else 0."""
     measurements = [
         measurement
-        for variable in ("preflight_rtt", "node_config_rtt")
+        for variable in (Result.PREFLIGHT_RTT, Result.NODE_CONFIG_RTT)
         for of_member in run.results.parts(variable, "rtt").values()
         for measurement in of_member
     ]
@@ -70,19 +71,19 @@ def joiners_without_data(run: Run) -> list[MemberFacts]:
 
 def unlinked_heights(run: Run) -> list[int]:
     """Return the heights at which a joiner's blocks have to be compared with the sequencer's."""
-    blocks = run.results.parts("data_sync_progress", "unlinked_blocks")
+    blocks = run.results.parts(Result.DATA_SYNC_PROGRESS, "unlinked_blocks")
     return sorted({int(height) for name in run.chain["joining"] for height in blocks[name]})
 
 
 def restarted_controllers(run: Run) -> list[str]:
     """Return the members of a rolling restart on which Ansible itself is running."""
-    runs_controller = run.results.parts("lock_taken", "runs_controller")
-    return [name for name in run.variable("restart_scope")["selected"] if runs_controller[name]]
+    runs_controller = run.results.parts(Result.LOCK_TAKEN, "runs_controller")
+    return [name for name in run.result(Result.RESTART_SCOPE)["selected"] if runs_controller[name]]
 
 
 def height_before_restart(run: Run) -> int:
     """Return the highest block that a member of a rolling restart had before it, 0 if none has responded."""
-    statuses, selected = run.results.statuses("restart_before"), run.variable("restart_scope")["selected"]
+    statuses, selected = run.results.statuses(Result.RESTART_BEFORE), run.result(Result.RESTART_SCOPE)["selected"]
     return max((statuses[name]["height"] or 0 for name in selected if name in statuses), default=0)
 
 

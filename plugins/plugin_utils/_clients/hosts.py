@@ -7,13 +7,14 @@
 from __future__ import annotations
 
 from ...module_utils._types.clients import ClientHost
+from .._run.registered import Result
 from .._run.run import Run
 
 MANUAL = "docs/migrate/clients.md"
 
 
 def is_installed(run: Run, part: str) -> bool:
-    return any(part in parts for parts in run.results.parts("host", "client_path").values())
+    return any(part in parts for parts in run.results.parts(Result.DISCOVERY_SELF, "client_path").values())
 
 
 def wants_peers(run: Run) -> bool:
@@ -21,7 +22,7 @@ def wants_peers(run: Run) -> bool:
     profile = run.find_sequencer_profile()
     if not profile or not profile["execution"] or not run.settings.get("evnode_execution_peering"):
         return False
-    is_migration = run.chain["state"] == "single" and not run.variable("rollback_outcome")
+    is_migration = run.chain["state"] == "single" and not run.result(Result.ROLLBACK_OUTCOME)
     return is_migration or run.settings.is_chosen("evnode_execution_peering") or is_installed(run, "peers")
 
 
@@ -34,4 +35,4 @@ def list_parts(run: Run) -> list[str]:
 
 
 def read_hosts(run: Run) -> dict[str, ClientHost]:
-    return {name: host for name, host in run.results.parts("clients_read", "host").items() if host}
+    return {name: host for name, host in run.results.parts(Result.CLIENTS_READ, "host").items() if host}

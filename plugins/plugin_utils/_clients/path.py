@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 from ...module_utils._system.errors import HaError
 from .._findings.finding import BLOCK, WARN, Finding, declare_rule, format_table, is_blocked, merge_equal
 from .._run.chain import Endpoint
+from .._run.registered import Result
 from .._run.run import Run
 from .hosts import MANUAL, list_parts, read_hosts
 from .peers import check_peers, plan_peers
@@ -72,7 +73,7 @@ def check_client_path(run: Run, future_clients: Collection[str]) -> Iterator[Fin
     yield from proxy.findings
     yield from check_peers(run, future_clients)
     proxy_ports = [*proxy.spec["ports"], proxy.spec["watch_port"]] if proxy.spec else []
-    for name, probes in run.results.parts("clients_probed", "ports").items():
+    for name, probes in run.results.parts(Result.CLIENTS_PROBED, "ports").items():
         for probe in probes:
             target, port = probe["peer"], probe["port"]
             is_listening = target in proxy.running and port in proxy_ports[:-1]
@@ -89,7 +90,7 @@ def require_client_path(run: Run) -> ClientPathCheck:
     findings = merge_equal([*proxy.findings, *check_peers(run, run.chain["joining"])])
     if is_blocked(findings):
         raise HaError(f"The client proxy was not changed.\n{format_table(findings)}")
-    is_news = bool(findings) and not run.variable("preflight_result")
+    is_news = bool(findings) and not run.result(Result.PREFLIGHT_RESULT)
     return {"has_proxy": proxy.spec is not None, "lines": format_table(findings).splitlines()[:-1] if is_news else []}
 
 

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK, as_sentence, merge_equal
+from .._run.registered import Result
 from .._run.run import Run
 from . import sources
 from .compare import ConfigState, config_state, rollback_changes
@@ -157,11 +158,11 @@ def check_config(run: Run) -> ConfigCheck:
 
 def report_restarts(run: Run) -> dict[str, list[str]]:
     """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
-    before: Mapping[str, ConfigState] = run.variable("node_config_checked").get("states") or {}
-    after, rolled_out = config_states(run), run.results.parts("restart_joined", "restart_reason")
+    before: Mapping[str, ConfigState] = run.result(Result.NODE_CONFIG_CHECKED).get("states") or {}
+    after, rolled_out = config_states(run), run.results.parts(Result.RESTART_JOINED, "restart_reason")
     reasons = {
         name: str((result or {}).get("restart_reason") or rolled_out[name] or "")
-        for name, result in run.results.by_member("node_config_written").items()
+        for name, result in run.results.by_member(Result.NODE_CONFIG_WRITTEN).items()
     }
     restarted = {
         name: [reasons[name]]

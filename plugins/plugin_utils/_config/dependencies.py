@@ -13,6 +13,7 @@ from collections.abc import Iterator, Mapping
 from ...module_utils._node import flags
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
+from .._run.registered import Result
 from .._run.run import Run
 from . import effective, sources
 from .desired import Applied, desired
@@ -53,8 +54,10 @@ def followed_settings(snapshot: Snapshot) -> FollowedSettings:
 
 def member_settings(run: Run) -> FollowedSettings:
     """Return those of the task's host: as this run has written them, or else as it has found them."""
-    followed: FollowedSettings = {**((run.results.get("node_config_written", run.host) or {}).get("followed") or {})}
-    on_disk = (run.results.get("host", run.host) or {}).get("config")
+    followed: FollowedSettings = {
+        **((run.results.get(Result.NODE_CONFIG_WRITTEN, run.host) or {}).get("followed") or {})
+    }
+    on_disk = (run.results.get(Result.DISCOVERY_SELF, run.host) or {}).get("config")
     if not followed and on_disk and on_disk["mode"] == Mode.RAFT:
         # Not a file that another tool has put in place of the link: the run restores that link.
         with contextlib.suppress(HaError):

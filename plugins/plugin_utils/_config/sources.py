@@ -17,6 +17,7 @@ from collections.abc import Mapping
 
 from ...module_utils._types.config import OnDisk
 from ...module_utils._types.mode import Mode
+from .._run.registered import Result
 from .._run.run import Run
 from .desired import Inputs, desired, last_applied, single_arguments, single_yaml
 from .member_files import read_arguments
@@ -27,23 +28,25 @@ from .snapshot import APPLICATION_FLAGS, Snapshot, as_texts
 
 def readings_of(run: Run) -> dict[str, OnDisk]:
     """Return the configuration on disk of each host that was read."""
-    return {name: on_disk for name, on_disk in run.results.parts("config", "config").items() if on_disk}
+    return {name: on_disk for name, on_disk in run.results.parts(run.config_from, "config").items() if on_disk}
 
 
 def read_errors(run: Run) -> dict[str, str]:
     """Return why the configuration of a reachable host could not be read."""
-    return {name: error for name, error in run.results.parts("config", "config_error").items() if error}
+    return {name: error for name, error in run.results.parts(run.config_from, "config_error").items() if error}
 
 
 def find_material(run: Run) -> Material | None:
     """Return the sequencer's own configuration, None if it was not read or is refused."""
-    result = run.results.get("provision_material", run.sequencer) or run.results.get("host", run.sequencer)
+    result = run.results.get(Result.PROVISION_MATERIAL, run.sequencer) or run.results.get(
+        Result.DISCOVERY_SELF, run.sequencer
+    )
     return t.cast("Material | None", (result or {}).get("material"))
 
 
 def refuse_untrusted_material(run: Run) -> None:
     """Raise OriginalError if members would get a path or a binary that the service account may have chosen."""
-    if error := (run.results.get("host", run.sequencer) or {}).get("material_error"):
+    if error := (run.results.get(Result.DISCOVERY_SELF, run.sequencer) or {}).get("material_error"):
         raise OriginalError(f"{run.sequencer}: {error}")
 
 
@@ -130,7 +133,7 @@ def inventory_inputs(run: Run, name: str) -> Inputs:
 def inputs_of(run: Run, name: str, original: Original, *, is_invalid: bool = False) -> Inputs:
     """Return the inputs that this run applies: the inventory's, or the last applied ones if those are invalid."""
     inputs = inventory_inputs(run, name)
-    checked = run.variable("node_config_checked") or {}
+    checked = run.result(Result.NODE_CONFIG_CHECKED) or {}
     # A rollback continues if the check itself has failed.
     if not (is_invalid or checked.get("invalid") or checked.get("failed")):
         return inputs

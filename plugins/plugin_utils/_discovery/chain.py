@@ -26,6 +26,7 @@ from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, Cluster, Endpoint, OutdatedSequencer
 from .._run.connection_errors import is_sudo_error
 from .._run.members import Host, hosts_from
+from .._run.registered import Result
 from .._run.request import PREPARE, STAGES
 from .._run.results import unreadable
 from .._run.rules import RULES
@@ -296,7 +297,9 @@ def _refuse_wrong_access(
         raise HaError(
             f"Ansible cannot become root on {', '.join(locked)}: {min(locked.values())}. Nothing was changed."
         )
-    units = sorted({unit for units in run.results.parts("host", "member_units").values() for unit in units})
+    units = sorted(
+        {unit for units in run.results.parts(Result.DISCOVERY_SELF, "member_units").values() for unit in units}
+    )
     if units and all(host.mode == Mode.ABSENT for name, host in hosts.items() if name not in unread):
         raise HaError(
             f"No host has the unit {run.settings.get('evnode_service')}, but they are members of a cluster with the "

@@ -17,6 +17,7 @@ from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._config.effective import SettingError, seconds
 from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
+from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
 from .da_access import DA_ACCESS, MANUAL, access_problem
@@ -187,11 +188,11 @@ def _overrides(run: Run, name: str) -> dict[str, object]:
         return {}
 
 
-def da_readings(run: Run) -> dict[str, DaReading]:
+def da_readings(run: Run, variable: Result) -> dict[str, DaReading]:
     """Return the result of da_info on each member on which it has run."""
     return {
         name: {"msg": error} if (error := reason_of(result)) else result
-        for name, result in run.results.by_member("da").items()
+        for name, result in run.results.by_member(variable).items()
         if result and not result.get("skipped")
     }
 

@@ -16,6 +16,7 @@ from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason
 from .._run.chain import StatusRow
 from .._run.members import quorum
+from .._run.registered import Result
 from .._run.results import UnreadableHost, failure_of
 from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import block_age_s, height_of, profiles_of
@@ -103,7 +104,7 @@ def read_hosts(run: Run) -> Hosts:
     """Return the results of the task that has read the health of each host."""
     statuses: dict[str, Status] = {}
     unread = {}
-    for name, result in run.results.by_member("status").items():
+    for name, result in run.results.by_member(Result.VERIFICATION_HEALTH).items():
         if (result or {}).get("status"):
             statuses[name] = result["status"]
         elif not result:
@@ -115,7 +116,7 @@ def read_hosts(run: Run) -> Hosts:
     members = raft_members(run, profiles_of(statuses))
     if not members and any(status["mode"] in (Mode.RAFT, Mode.LOST) for status in statuses.values()):
         members = run.names  # no host has its Raft configuration any more
-    return Hosts(statuses, run.results.earlier_statuses("status"), unread, run.sequencer, members)
+    return Hosts(statuses, run.results.earlier_statuses(Result.VERIFICATION_HEALTH), unread, run.sequencer, members)
 
 
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:

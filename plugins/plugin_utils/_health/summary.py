@@ -16,6 +16,7 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, DOWN
 from .._run.chain import Statistics, StatusRow
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
 from . import table as status_table
@@ -55,13 +56,19 @@ def summarize_run(run: Run) -> RunSummary:
     is_status = "status" in run.tags.selected
     if run.variable("ansible_limit"):
         return _summarize_with_limit(run, hosts)
-    if run.values.get("others_continue") and not all(run.results.by_member("status").values()):
+    if run.values.get("others_continue") and not all(run.results.by_member(Result.VERIFICATION_HEALTH).values()):
         return {"lines": [], "failure": ""}  # they show the health at the end of the run
     resumed = _began_in_outage(run)
     state = health(run, hosts, was_down=resumed)
-    if state["state"] == DOWN and not _has_split_brain(state) and not all(run.results.by_member("status").values()):
+    if (
+        state["state"] == DOWN
+        and not _has_split_brain(state)
+        and not all(run.results.by_member(Result.VERIFICATION_HEALTH).values())
+    ):
         # After a failure, Ansible leaves some hosts out, and the producer may be among them.
-        skipped = ", ".join(name for name, result in run.results.by_member("status").items() if not result)
+        skipped = ", ".join(
+            name for name, result in run.results.by_member(Result.VERIFICATION_HEALTH).items() if not result
+        )
         unknown = f"No host was seen producing blocks, but {skipped} could not be queried after the failure."
         return {"lines": [unknown], "producing": unknown, "failure": ""}
     summary = " ".join(filter(None, [state["summary"], _handover_note(run)]))
@@ -96,7 +103,7 @@ def _summarize_with_limit(run: Run, hosts: Hosts) -> RunSummary:
         raise HaError(
             "evnode_fail_on_degraded and evnode_status_file need the health of all members. Run again without --limit."
         )
-    asked = [name for name, result in run.results.by_member("status").items() if result]
+    asked = [name for name, result in run.results.by_member(Result.VERIFICATION_HEALTH).items() if result]
     state = health(run, hosts)
     reasons = [entry for entry in state["reasons"] if entry["member"] in asked or entry["id"] == SPLIT_BRAIN]
     failure = state["summary"] if _has_split_brain(state) else ""

@@ -14,6 +14,7 @@ from .._findings.finding import CheckTable, Finding, format_table, is_blocked, s
 from .._run.chain import Statistics, StatusRow
 from .._run.maintenance import in_maintenance
 from .._run.members import quorum
+from .._run.registered import Result
 from .._run.results import only_readable
 from .._run.run import Run
 from .._run.running_nodes import block_times
@@ -36,7 +37,7 @@ class VerifyResult(CheckTable):
 
 def without_members_down(run: Run, results: Sequence[Finding]) -> list[Finding]:
     """Leave out that members do not respond if a rolling restart has worked without them, or in maintenance."""
-    down = {name for names in run.results.parts("restart_scope", "down").values() for name in names}
+    down = {name for names in run.results.parts(Result.RESTART_SCOPE, "down").values() for name in names}
     down |= set(in_maintenance(run))
     return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]
 
@@ -73,9 +74,9 @@ def heights_to_compare(statuses: Mapping[str, Status], last_block: LastBlock, co
 
 def verify_cluster(run: Run) -> VerifyResult:
     """Return the ``verdicts`` on the cluster, their ``table``, whether it ``passed``, and who is ``producing``."""
-    results = run.results.status_results("status")
-    statuses, earlier = only_readable(results), run.results.earlier_statuses("status")
-    last_block = recorded_last_block(run, "status")
+    results = run.results.status_results(Result.VERIFICATION_STATUS)
+    statuses, earlier = only_readable(results), run.results.earlier_statuses(Result.VERIFICATION_STATUS)
+    last_block = recorded_last_block(run, Result.VERIFICATION_STATUS)
     chain = Chain(
         statuses=results,
         last_height=last_block.get("n"),
@@ -116,6 +117,6 @@ def _longest_interval_s(run: Run) -> float:
     return float((profile["longest_interval_s"] if profile else None) or 1.0)
 
 
-def recorded_last_block(run: Run, status: str) -> LastBlock:
+def recorded_last_block(run: Run, status: Result) -> LastBlock:
     """Return height and hash of the last block before the latest handover to a cluster, if a member recorded them."""
     return last_block_of(run.results.receipts(status), run.sequencer)

@@ -17,6 +17,7 @@ from .._health.clients import client_reasons
 from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
 from .._health.da_access import MANUAL
 from .._health.health import format_reasons
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders
 
@@ -50,20 +51,21 @@ def measure_drill(run: Run) -> DrillResult:
     ``waits`` describes how long followers wait for an unresponsive leader, which is usually most of the downtime.
     Raises HaError if the blocks that were read do not reach back to the fault.
     """
-    last = max((status["height"] or 0 for status in run.results.statuses("current").values()), default=0)
-    times = {int(height): time / 1e9 for height, time in block_times(run.results.statuses("after")).items()}
+    last = max(
+        (status["height"] or 0 for status in run.results.statuses(Result.VERIFICATION_CURRENT).values()), default=0
+    )
+    times = {int(height): time / 1e9 for height, time in block_times(run.results.statuses(Result.DRILL_AFTER)).items()}
     if last not in times:
         raise HaError(
             f"Cannot measure the downtime: the last block before the fault is {last}, but only the blocks from "
             f"{min(times, default=0)} on were read. Run the drill again."
         )
     since = [time for height, time in times.items() if height >= last]
-    leaders = {variable: ", ".join(find_leaders(run.results.statuses(variable))) for variable in ("current", "after")}
     fault: Fault = {
         "kind": str(run.values["kind"]),
         "pause_s": round(max((after - before for before, after in pairwise(since)), default=0.0), 1),
-        "led": leaders["current"],
-        "leads": leaders["after"],
+        "led": ", ".join(find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT))),
+        "leads": ", ".join(find_leaders(run.results.statuses(Result.DRILL_AFTER))),
     }
     faults = [*run.values["earlier"], fault]
     lines = [
@@ -96,12 +98,12 @@ def _describe_election_delay(run: Run) -> str:
     return f"{text} To shorten this to {span(final_ms)}, run {run.commands['migrate']}"
 
 
-def before_drill(run: Run) -> DaDrill:
+def check_da_before_drill(run: Run) -> DaDrill:
     """Return the ``timeout_s`` for a submission after each fault, 0 if there is none to wait for, and a ``sentence``.
 
     Raises HaError if a member could not publish, because the drill may make it the leader.
     """
-    statuses, settings = run.results.statuses("status"), node_settings(run, run.find_sequencer_profile())
+    statuses, settings = run.results.statuses(Result.DRILL_DA_STATUS), node_settings(run, run.find_sequencer_profile())
     problems = [
         result._replace(severity=BLOCK)
         for result in check_da_health(statuses, settings)
@@ -115,9 +117,9 @@ def before_drill(run: Run) -> DaDrill:
     return {"timeout_s": timeout_s, "sentence": "Publishing to the DA layer continued after each failure."}
 
 
-def after_fault(run: Run) -> None:
+def require_da_published(run: Run) -> None:
     """Raise HaError unless the leader after a fault has submitted a block that was produced since."""
-    submissions: Mapping[str, Mapping[str, object]] = run.results.parts("submission", "submission")
+    submissions: Mapping[str, Mapping[str, object]] = run.results.parts(Result.DRILL_SUBMISSION, "submission")
     waited = {name: submission for name, submission in submissions.items() if submission}
     if any(submission["done"] for submission in waited.values()):
         return
@@ -135,7 +137,7 @@ def after_fault(run: Run) -> None:
 
 def require_clients_routed(run: Run) -> None:
     """Raise HaError unless clients reach the new leader."""
-    statuses = run.results.statuses("status")
+    statuses = run.results.statuses(Result.DRILL_CLIENTS)
     findings = client_reasons(run, statuses, next(iter(find_leaders(statuses)), None))
     if lines := format_reasons([finding.as_reason() for finding in findings if finding.severity != NOTICE]):
         raise HaError("\n".join([f"After the leader was {run.values['kind']}, the client path is broken.", *lines]))

@@ -13,6 +13,7 @@ from ...module_utils._system.errors import HaError
 from .._health.da import rank_successors
 from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
 from .._run.maintenance import in_maintenance
+from .._run.registered import Result
 from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import find_leaders, find_raft_nodes
@@ -89,7 +90,7 @@ def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
 
 
 def find_leader(run: Run) -> str:
-    leaders = find_leaders(run.results.statuses("current"))
+    leaders = find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT))
     if not leaders and (down := run.chain["down"]):
         raise HaError(
             f"No reachable member is the leader. Either an election is in progress, or the leader is among the members "
@@ -114,7 +115,7 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
     in_sync, lagging = split_by_sync(run)
     in_sync = [name for name in in_sync if name != member]
     lagging.pop(member, None)
-    if member not in find_raft_nodes(run.results.statuses("current")):
+    if member not in find_raft_nodes(run.results.statuses(Result.VERIFICATION_CURRENT)):
         if run.chain["down"]:
             raise HaError(
                 f"{member} has stopped during this run, and was not started while another host is unreachable. To "
@@ -132,7 +133,10 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
             f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
             f"{describe_lag(lagging)}. {REPLACE_HINT}"
         )
-    return {"in_sync": in_sync, "successor": rank_successors(in_sync, run.results.statuses("reference"))[0]}
+    return {
+        "in_sync": in_sync,
+        "successor": rank_successors(in_sync, run.results.statuses(Result.VERIFICATION_REFERENCE))[0],
+    }
 
 
 def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
@@ -140,8 +144,8 @@ def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
 
     Members are not read at the same moment, but the second reading starts after the first has finished on all of them.
     """
-    tip, in_sync, lagging = tip_of(run.results.statuses("reference").values()), [], {}
-    for name, status in run.results.status_results("current").items():
+    tip, in_sync, lagging = tip_of(run.results.statuses(Result.VERIFICATION_REFERENCE).values()), [], {}
+    for name, status in run.results.status_results(Result.VERIFICATION_CURRENT).items():
         if name in run.chain["joining"]:
             continue
         if isinstance(status, UnreadableHost):
@@ -172,4 +176,4 @@ def check_maintenance_stop(run: Run) -> Verbatim[SyncCheck]:
             f"Stopping {member} would leave no quorum: {quorum} other members must be in sync. Not in sync: "
             f"{describe_lag(lagging)}. Nothing was changed. Fix these members, and run again."
         )
-    return {"successor": rank_successors(others, run.results.statuses("reference"))[0]}
+    return {"successor": rank_successors(others, run.results.statuses(Result.VERIFICATION_REFERENCE))[0]}

@@ -14,6 +14,7 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Receipt
 from .._health.table import rows_from_modes
 from .._run.chain import Statistics, StatusRow
+from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.vault import Verbatim
@@ -215,7 +216,7 @@ def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
 
 def cutover_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the cluster: ``verdict``, ``stragglers``, ``reason`` and ``sentence``."""
-    results = run.results.by_member("handover")
+    results = run.results.by_member(Result.RAFT_BOOTSTRAP_HANDOVER)
     required = run.chain["cluster"]["quorum"]
     outcome = _with_names(run, handover_outcome(results, run.sequencer, required))
     handover = _handover_result(run, outcome, cutover_sentence)
@@ -229,7 +230,7 @@ def cutover_outcome(run: Run) -> HandoverResult:
 
 def rollback_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the single sequencer, with the same keys."""
-    results = run.results.by_member("handover", run.chain["raft_members"])
+    results = run.results.by_member(Result.RAFT_BOOTSTRAP_HANDOVER, run.chain["raft_members"])
     outcome = _with_names(run, handover_outcome(results, run.sequencer, 1))
     handover = _handover_result(run, outcome, rollback_sentence)
     if outcome.verdict == "healthy":
@@ -239,7 +240,7 @@ def rollback_outcome(run: Run) -> HandoverResult:
             handover["note"] = f"{handover['short']} {_leftover_keys_note(run)}".rstrip()
             summary = f"{run.sequencer} produces blocks as the single sequencer. {handover['note']}"
             handover["stats"] = {**handover["stats"], "evnode_summary": summary}
-        receipts = run.results.receipts("handover")
+        receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
         handover["members"] = rows_from_modes(
             {name: Mode.SINGLE if name == run.sequencer else Mode.FOLLOWER for name in results},
             {name: receipts[name].get("height") for name in results},
@@ -267,7 +268,7 @@ def _with_names(run: Run, outcome: Outcome) -> Outcome:
 
 def _handover_result(run: Run, outcome: Outcome, describe: Callable[[Outcome, Receipt], str]) -> HandoverResult:
     """Return the outcome of a handover together with the receipt of the sequencer's host."""
-    receipt = run.results.receipts("handover").get(run.sequencer) or {}
+    receipt = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER).get(run.sequencer) or {}
     summary, pause = handover_summary(receipt), pause_s(receipt)
     short = describe_downtime(receipt) or summary
     statistics = {"evnode_summary": short, "evnode_last_block": outcome.height, "evnode_pause_s": pause}

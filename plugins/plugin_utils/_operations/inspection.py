@@ -11,6 +11,7 @@ import typing as t
 from .._clients.hosts import list_parts
 from .._clients.proxy import plan_proxy
 from .._findings.finding import is_blocked
+from .._run.registered import Result
 from .._run.run import Run
 from .raft_firewall import raft_ports
 from .rotation import secret_warnings
@@ -25,13 +26,13 @@ class Inspection(t.TypedDict):
 
 def evaluate_inspection(run: Run) -> Inspection:
     """A member that could not be inspected counts as one with pending work, so the stages run and report why."""
-    results = run.results.by_member("inspection").values()
-    client_path = run.results.by_member("clients_inspected").values() if list_parts(run) else ()
+    results = run.results.by_member(Result.PLAN_MEMBER).values()
+    client_path = run.results.by_member(Result.CLIENTS_INSPECTED).values() if list_parts(run) else ()
     has_work = any((result or {}).get("pending") != [] for result in (*results, *client_path))
     if has_work or is_blocked(plan_proxy(run).findings):
         return {"is_up_to_date": False, "lines": []}
     if run.settings.get("evnode_close_raft_ports"):
-        is_up_to_date = not raft_ports(run)["differ"]
+        is_up_to_date = not raft_ports(run, Result.PLAN_MEMBER)["differ"]
     else:
         is_up_to_date = not any(result["has_firewall"] for result in results)
-    return {"is_up_to_date": is_up_to_date, "lines": secret_warnings(run) if is_up_to_date else []}
+    return {"is_up_to_date": is_up_to_date, "lines": secret_warnings(run, Result.PLAN_MEMBER) if is_up_to_date else []}

@@ -16,6 +16,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._types.mode import Mode
 from .._run.members import quorum
+from .._run.registered import Result
 from .._run.run import Run, cluster_suffix
 from .._run.vault import Verbatim
 
@@ -145,7 +146,7 @@ def recover_from_outage(run: Run) -> OutageRecovery:
         {},
     )
     names = {f"{node_id}{cluster_suffix(newest)}": name for name, node_id in run.ids.items()}
-    recorded = run.results.parts("recorded", "report")
+    recorded = run.results.parts(Result.RAFT_BOOTSTRAP_RECORDED, "report")
     reports = [
         Report(
             name=name,
@@ -156,7 +157,7 @@ def recover_from_outage(run: Run) -> OutageRecovery:
                 },
             },
         )
-        for name, report in run.results.parts("outage", "report").items()
+        for name, report in run.results.parts(Result.RAFT_BOOTSTRAP_OUTAGE, "report").items()
         if report and recorded[name]
     ]
     # Every member had lost its configuration, and has one again that was built from the inventory.

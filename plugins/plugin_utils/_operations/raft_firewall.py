@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Mapping, Sequence
 
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
 
@@ -26,9 +27,10 @@ class RaftPorts(t.TypedDict):
     differ: t.Sequence[str]
 
 
-def raft_ports(run: Run) -> Verbatim[RaftPorts]:
+def raft_ports(run: Run, reading: Result = Result.RAFT_PORTS_READ) -> Verbatim[RaftPorts]:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
-    reading = "services" if any(run.results.parts("services", "addresses").values()) else "ports"
+    if any(run.results.parts(Result.NODE_CONFIG_SERVICES, "addresses").values()):
+        reading = Result.NODE_CONFIG_SERVICES
     connecting, accepted, is_member, is_outdated = (
         run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member", "has_outdated_accounts")
     )

@@ -13,6 +13,7 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
 from .._plan.copy_stop import plan_member_stop
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import height_of
 from .._run.vault import Verbatim
@@ -54,7 +55,7 @@ def rebuild(run: Run) -> RebuildPlan:
             f"--tags lead -e evnode_leader={in_sync[0]}"
         )
     _check_copy(run, member, in_sync)
-    status = run.results.statuses("current")[leader]
+    status = run.results.statuses(Result.VERIFICATION_CURRENT)[leader]
     steps = list(_steps(run, member, is_quorum_kept=len(in_sync) > quorum))
     stop = plan_member_stop(run, run.chain["seed_from"], in_sync)._asdict()
     return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps, "stop": stop}
@@ -64,14 +65,14 @@ def _refuse_during_fork(run: Run, member: str) -> None:
     # The continuity check also fails for a pruned or damaged block. Readable ones are still compared by hash-differs.
     expected = [
         ("seam", name)
-        for name, status in run.results.statuses("blocks").items()
+        for name, status in run.results.statuses(Result.VERIFICATION_STATUS).items()
         if any(part.startswith("headers.") for part in status["reasons"])
     ]
     if member in run.profiles and run.profiles[member]["mode"] == Mode.FOLLOWER:
         expected.append(("raft-off", member))  # an interrupted rebuild has left it running as a full node
     errors = [
         f"{check['member']} [{check['id']}] {check['message']}"
-        for check in run.variable("rebuild_verified")["verdicts"]
+        for check in run.result(Result.REBUILD_VERIFIED)["verdicts"]
         if check["severity"] == BLOCK and check["id"] in _FORK_CHECKS and (check["id"], check["member"]) not in expected
     ]
     if errors:
@@ -90,7 +91,7 @@ def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
             "would roll back to genesis. Set evnode_execution_service to the client's unit, and run again with "
             "-e evnode_seed=copy. Nothing was changed."
         )
-    status = run.results.statuses("blocks").get(source)
+    status = run.results.statuses(Result.VERIFICATION_STATUS).get(source)
     if copies and (source not in in_sync or (status and status["history"] and status["history"]["forks"])):
         raise HaError(
             f"Cannot copy the block store from {source}: the source must be another member that is in sync and has no "
@@ -103,7 +104,7 @@ def _steps(run: Run, member: str, *, is_quorum_kept: bool) -> Iterator[str]:
     yield f"Stop the node on {member}, and move its block store and Raft directory aside."
     if chain["seed"] == "copy":
         source = chain["seed_from"]
-        is_spare = is_quorum_kept and not run.results.statuses("current")[source]["leader"]
+        is_spare = is_quorum_kept and not run.results.statuses(Result.VERIFICATION_CURRENT)[source]["leader"]
         downtime = "without downtime" if is_spare else "which interrupts block production"
         yield f"Copy the chain data from {source}. That member stops for a checkpoint, {downtime}."
     yield f"Sync {member} as a full node, then start it as a cluster member."

@@ -19,6 +19,7 @@ from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
 from .._plan.downtime import leader_restart_downtime
 from .._run.maintenance import in_maintenance
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
@@ -62,10 +63,10 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
 
     Raises HaError if a restart would leave no quorum.
     """
-    chain, raft_nodes = run.chain, find_raft_nodes(run.results.statuses("before"))
+    chain, raft_nodes = run.chain, find_raft_nodes(run.results.statuses(Result.RESTART_BEFORE))
     unreadable = list(chain["down"])
     if run.variable("restart_only_followers"):
-        leaders = find_leaders(run.results.statuses("before"))
+        leaders = find_leaders(run.results.statuses(Result.RESTART_BEFORE))
         return {
             "selected": [name for name in run.names if name not in leaders],
             "down": [],
@@ -98,7 +99,7 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
 
 def _find_frozen(run: Run, names: Sequence[str], *, is_named: bool) -> dict[str, int]:
     """Return the DA height from which each frozen member has to read again."""
-    statuses, settings = run.results.statuses("before"), node_settings(run, run.find_sequencer_profile())
+    statuses, settings = run.results.statuses(Result.RESTART_BEFORE), node_settings(run, run.find_sequencer_profile())
     readings = {name: da for name in names if name in statuses and (da := statuses[name]["da"])}
     heights = repair_start_heights(statuses)
     return {name: heights[name] for name, da in readings.items() if is_named or is_frozen(da, settings)}
@@ -109,8 +110,8 @@ def restart_order(run: Run) -> RestartOrder:
 
     Raises HaError if the node of one of them would fail to start.
     """
-    scope, statuses = run.variable("restart_scope"), run.results.statuses("before")
-    examined = {name: result or {} for name, result in run.results.by_member("examined").items()}
+    scope, statuses = run.result(Result.RESTART_SCOPE), run.results.statuses(Result.RESTART_BEFORE)
+    examined = {name: result or {} for name, result in run.results.by_member(Result.RESTART_EXAMINED).items()}
     reboots = run.settings.get("evnode_reboot") and not run.variable("restart_only_followers")
     reasons = {
         name: reason
@@ -130,9 +131,9 @@ def restart_order(run: Run) -> RestartOrder:
     )
     restarts = [name for name in order if name in reasons]
     steps = [*_planned_steps(run, restarts, reasons), *_remaining_work(run, scope)]
-    states = (run.variable("node_config_checked") or {}).get("states") or {}
+    states = (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {}
     changed = [name for name in order if name in states and states[name]["changes"]]
-    previews = {name: result for name, result in run.results.by_member("restart_preview").items() if result}
+    previews = {name: result for name, result in run.results.by_member(Result.RESTART_PREVIEW).items() if result}
     harmless = [
         name
         for name, preview in previews.items()
@@ -161,7 +162,11 @@ def _choose_canary(
         return None
     if not followers:  # an earlier run has given them the settings
         return next(
-            iter(rank_successors([name for name in running if name not in leaders], run.results.statuses("before"))),
+            iter(
+                rank_successors(
+                    [name for name in running if name not in leaders], run.results.statuses(Result.RESTART_BEFORE)
+                )
+            ),
             None,
         )
     return followers[-1] if run.settings.get("evnode_program") or set(followers) - set(running) else followers[0]
@@ -178,22 +183,24 @@ def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -
         "until the other members are in sync."
     )
     yield from (f"{name}: {reasons[name]}." for name in order)
-    if order[-1] in find_leaders(run.results.statuses("before")):
+    if order[-1] in find_leaders(run.results.statuses(Result.RESTART_BEFORE)):
         yield f"{order[-1]} is the leader, so its restart transfers leadership. {leader_restart_downtime(run)}"
 
 
 def restart_report(run: Run) -> RestartReport:
     """Return ``lines`` about each restart of this run, the downtime, and the members that are not up to date."""
-    scope, order = run.variable("restart_scope"), run.variable("restart_ordered")["order"]
+    scope, order = run.result(Result.RESTART_SCOPE), run.result(Result.RESTART_ORDERED)["order"]
 
-    def restarts(variable: str, names: Sequence[str]) -> dict[str, str]:
+    def restarts(variable: Result, names: Sequence[str]) -> dict[str, str]:
         results = run.results.by_member(variable, names)
         return {name: result["restart_reason"] for name, result in results.items() if _has_restarted(result)}
 
-    lines = [f"Restarted {name}: {reason}." for name, reason in restarts("joined", order).items()]
+    lines = [f"Restarted {name}: {reason}." for name, reason in restarts(Result.RESTART_JOINED, order).items()]
     if run.settings.get("evnode_reboot"):
         lines += [f"Rebooted {name}." for name in order]
-    lines += [f"Restarted {name}: it got its final Raft timeouts." for name in restarts("shortened", run.names)]
+    lines += [
+        f"Restarted {name}: it got its final Raft timeouts." for name in restarts(Result.RESTART_SHORTENED, run.names)
+    ]
     if lines:
         selected = scope["selected"]
         who = "All members" if len(selected) == len(run.names) else ", ".join(selected)
@@ -216,14 +223,14 @@ def _describe_update(run: Run) -> str:
 def _nothing_to_apply(run: Run) -> str:
     if run.settings.get("evnode_repair_da"):
         return "Nothing to repair: no DA-included height is frozen. To force it, add -e evnode_restart=NAME."
-    members = "running member" if run.variable("restart_scope")["down"] else "member"
+    members = "running member" if run.result(Result.RESTART_SCOPE)["down"] else "member"
     return f"Nothing to apply: no {members} needs a restart. To restart them anyway, add -e evnode_restart=all."
 
 
 def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
     """Yield a line for each member that this run leaves out of date."""
     command = run.commands["restart"]
-    for name, result in run.results.by_member("examined").items():
+    for name, result in run.results.by_member(Result.RESTART_EXAMINED).items():
         if name in in_maintenance(run):
             yield f"{name} is in maintenance and was not updated. When it is back, run {command}"
         elif name in run.chain["down"]:
@@ -240,8 +247,8 @@ def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
 
 def _describe_max_gap(run: Run) -> str:
     """Return a sentence about the longest time between two blocks since the run began, as far as they were read."""
-    first = max((status["height"] or 0 for status in run.results.statuses("before").values()), default=0)
-    times = {int(height): time for height, time in block_times(run.results.statuses("after")).items()}
+    first = max((status["height"] or 0 for status in run.results.statuses(Result.RESTART_BEFORE).values()), default=0)
+    times = {int(height): time for height, time in block_times(run.results.statuses(Result.RESTART_AFTER)).items()}
     since = [time for height, time in times.items() if height >= first]
     if len(since) < 2:
         return "The downtime is unknown, because the new blocks could not be read."
@@ -250,7 +257,7 @@ def _describe_max_gap(run: Run) -> str:
     return f"Longest gap between {blocks}: {longest_s:.1f} s."
 
 
-def require_access(run: Run) -> None:
+def require_da_access(run: Run) -> None:
     """Raise HaError if a DA node refuses the settings with which a member is about to be restarted.
 
     A member whose current settings are refused too may be restarted, because that makes nothing worse.
@@ -258,7 +265,7 @@ def require_access(run: Run) -> None:
     refusals = (da_client.TOKEN_REJECTED, da_client.READ_ONLY, da_client.CANNOT_SUBMIT)
     problems = [
         problem
-        for name, reading in da_readings(run).items()
+        for name, reading in da_readings(run, Result.VERIFICATION_DA_ACCESS).items()
         if "access" in reading
         and reading["access"]["result"] in refusals
         and not ("current_access" in reading and reading["current_access"]["result"] in refusals)

@@ -9,10 +9,11 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._system.errors import HaError
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
 
-_STEPS = ("restart_joined", "restart_led", "restart_transferred", "restart_gate")
+_STEPS = (Result.RESTART_JOINED, Result.RESTART_LED, Result.RESTART_TRANSFERRED, Result.RESTART_GATE)
 """The tasks that can end a rollout, the most telling error first."""
 
 
@@ -21,7 +22,7 @@ class Revert(t.TypedDict):
     order: Verbatim[t.Sequence[str]]
 
 
-def _errors(run: Run, variable: str) -> dict[str, str]:
+def _errors(run: Run, variable: Result) -> dict[str, str]:
     results = run.results.by_member(variable).items()
     return {name: str(result.get("msg")).rstrip(".") for name, result in results if result and result.get("failed")}
 
@@ -36,27 +37,30 @@ def plan_revert(run: Run) -> Revert:
 
     Members that were written together had stopped the chain with their previous settings, so they keep the new ones.
     """
-    plan, written = run.variable("restart_ordered"), run.results.parts("node_config_written", "modes")
-    changed = {*plan["changed_members"], *run.variable("restart_scope")["frozen"]} - set(plan["written_first"])
+    plan, written = run.result(Result.RESTART_ORDERED), run.results.parts(Result.NODE_CONFIG_WRITTEN, "modes")
+    changed = {*plan["changed_members"], *run.result(Result.RESTART_SCOPE)["frozen"]} - set(plan["written_first"])
     order = [name for name in reversed(plan["order"]) if name in changed and written[name]]
     return {"error": rollout_error(run), "order": order}
 
 
 def report_revert(run: Run) -> None:
     """Raise HaError with the first error, the changes that were being applied, and what the revert has achieved."""
-    revert, states = run.variable("restart_revert"), (run.variable("node_config_checked") or {}).get("states") or {}
-    lines, failed = [f"{revert['error']}."], _errors(run, "restart_restored")
-    changed = revert["order"] or run.variable("restart_ordered")["changed_members"]
+    revert, states = (
+        run.result(Result.RESTART_REVERT),
+        (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {},
+    )
+    lines, failed = [f"{revert['error']}."], _errors(run, Result.RESTART_RESTORED)
+    changed = revert["order"] or run.result(Result.RESTART_ORDERED)["changed_members"]
     if changes := dict.fromkeys(change for name in changed if name in states for change in states[name]["changes"]):
         lines.append(f"Check these changes in the inventory: {'; '.join(changes)}.")
     for name in revert["order"]:
         if name in failed:
             lines.append(f"{name} has its previous settings again, but that did not help: {failed[name]}.")
-        elif run.results.get("restart_restored", name):
+        elif run.results.get(Result.RESTART_RESTORED, name):
             lines.append(f"{name} runs with its previous settings again.")
         else:
             lines.append(f"{name} has its previous settings from its next start on; other members were not in sync.")
     earlier = [name for name, state in states.items() if not state["changes"]]
-    if _errors(run, "restart_led") and earlier:
+    if _errors(run, Result.RESTART_LED) and earlier:
         lines.append(f"{', '.join(earlier)} had these settings before this run, and may be unable to lead.")
     raise HaError("\n".join(lines))

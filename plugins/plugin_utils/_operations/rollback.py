@@ -29,6 +29,7 @@ from .._health.verification import recorded_last_block
 from .._plan.approval import check_start
 from .._plan.downtime import TO_SINGLE, describe_expected
 from .._run.members import quorum
+from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.running_nodes import MAX_LAG, height_of
@@ -68,7 +69,7 @@ class RollbackCheck(t.TypedDict):
 
 
 def _read_cluster(run: Run) -> _Cluster:
-    chain, statuses = run.chain, run.results.statuses("status")
+    chain, statuses = run.chain, run.results.statuses(Result.ROLLBACK_STATUS)
     names = [*chain["raft_members"], *chain["waiting"]]
     return _Cluster({name: statuses[name] for name in names if name in statuses}, len(names) + chain["away"])
 
@@ -82,7 +83,7 @@ def check_automatic(run: Run, last_block: LastBlock) -> RollbackCheck:
 
     This run has created the cluster, so its members were reachable a minute ago. The handover counts them itself.
     """
-    cluster, statuses = _read_cluster(run), run.results.statuses("status")
+    cluster, statuses = _read_cluster(run), run.results.statuses(Result.ROLLBACK_STATUS)
     joiners = {name: status for name, status in cluster.members.items() if name != run.sequencer}
     floor = max_height(statuses, last_block)
     own_height = max(height_of(statuses[run.sequencer]) if run.sequencer in statuses else 0, last_block.get("n") or 0)
@@ -100,7 +101,11 @@ def check_automatic(run: Run, last_block: LastBlock) -> RollbackCheck:
 
 def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
     """Check a rollback that the operator has asked for, also as part of a membership change. Raise HaError."""
-    cluster, statuses, results = _read_cluster(run), run.results.statuses("status"), run.results.by_member("status")
+    cluster, statuses, results = (
+        _read_cluster(run),
+        run.results.statuses(Result.ROLLBACK_STATUS),
+        run.results.by_member(Result.ROLLBACK_STATUS),
+    )
     sequencer, trust = run.sequencer, str(run.settings.get("evnode_rollback_trust") or "")
     error = rollback_error(results, last_block, sequencer, trust, run.chain["missing"])
     if not error and not trust:
@@ -165,7 +170,7 @@ def _describe_risk(cluster: _Cluster, sequencer: str, floor: int) -> str:
 def rollback_warnings(run: Run) -> DaWarnings:
     """Return warnings about the DA access of the single sequencer that a rollback will start. Never raises."""
     name = run.sequencer
-    reading = da_readings(run).get(name, {})
+    reading = da_readings(run, Result.ROLLBACK_DA).get(name, {})
     access, progress = reading.get("access"), reading.get("progress")
     problem = access_problem(
         name,
@@ -272,7 +277,7 @@ def max_height(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
 def check_rollback(run: Run) -> RollbackCheck:
     """Return what the handover of a rollback has to know. Raises HaError if the rollback is refused."""
     check_start(run)
-    chain, last_block = run.chain, recorded_last_block(run, "status")
+    chain, last_block = run.chain, recorded_last_block(run, Result.ROLLBACK_STATUS)
     if chain["state"] == "single":
         return NOTHING_TO_DO
     if chain["hosts_without_config"]:
@@ -285,16 +290,21 @@ def check_rollback(run: Run) -> RollbackCheck:
     return check(run, last_block)
 
 
-def rollback_steps(run: Run) -> list[str]:
+class RollbackSteps(t.TypedDict):
+    steps: t.Sequence[str]
+
+
+def rollback_steps(run: Run) -> RollbackSteps:
     """Return the steps of ``--tags rollback``, with the expected downtime."""
     others = ", ".join(name for name in run.names if name != run.sequencer)
-    status = run.results.statuses("rollback_status").get(run.sequencer)
+    status = run.results.statuses(Result.ROLLBACK_STATUS).get(run.sequencer)
     transfer = (
         f"If all members are in sync, leadership moves to {run.sequencer} first, so that its DA-included height does "
         "not freeze. That takes about two block times."
     )
-    return [
+    steps = [
         *([transfer] if status and status["leader"] is False else []),
         f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
         f"{run.sequencer} will continue as the single sequencer. {describe_expected(run, TO_SINGLE)}",
     ]
+    return {"steps": steps}

@@ -13,6 +13,7 @@ import typing as t
 
 from ...module_utils._system.errors import HaError
 from .._health.da import inclusion_lag_s, rank_successors, repair_start_heights
+from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import find_leaders
 from .._run.vault import Verbatim
@@ -21,9 +22,9 @@ from .gates import SyncCheck, describe_lag, split_by_sync
 
 def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
     """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help."""
-    lag_s = inclusion_lag_s(run.results.statuses("reference").get(run.sequencer))
+    lag_s = inclusion_lag_s(run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer))
     _in_sync, lagging = split_by_sync(run)
-    leaders = find_leaders(run.results.statuses("current"))
+    leaders = find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT))
     if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
         return {}
     return {"leader": leaders[0], "successor": run.sequencer}
@@ -41,7 +42,7 @@ class DaRepair(t.TypedDict, total=False):
 
 def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
     """Return the restart of the sequencer's host, nothing if it needs none. Raises HaError if it is not safe."""
-    statuses, (in_sync, lagging) = run.results.statuses("reference"), split_by_sync(run)
+    statuses, (in_sync, lagging) = run.results.statuses(Result.VERIFICATION_REFERENCE), split_by_sync(run)
     if lagging or run.chain["state"] != "cluster" or run.chain["membership_differences"]:
         reason = f"Not in sync: {describe_lag(lagging)}" if lagging else "A migration or membership change is pending"
         raise HaError(f"The DA repair needs a cluster with all members in sync. {reason}. {_WITHOUT_REPAIR}")
@@ -56,9 +57,9 @@ def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
 
 def require_repaired(run: Run) -> Verbatim[SyncCheck]:
     """Raise HaError unless the sequencer's host leads and is up to date. Only then is every submission its own."""
-    if inclusion_lag_s(run.results.statuses("reference").get(run.sequencer)):
+    if inclusion_lag_s(run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer)):
         problem = f"the DA-included height of {run.sequencer} is still behind"
-    elif find_leaders(run.results.statuses("current")) != [run.sequencer]:
+    elif find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT)) != [run.sequencer]:
         problem = f"{run.sequencer} did not become the leader"
     else:
         return {"leader": run.sequencer}

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+from .._run.registered import Result
 from .._run.run import Run
 
 _ROTATE_PASSPHRASE = "--tags rotate -e evnode_new_passphrase_file=FILE"
@@ -14,7 +15,7 @@ _ROTATE_JWT = "--tags rotate -e evnode_new_jwt_secret_file=FILE"
 
 def passphrase_rotation_hosts(run: Run) -> list[str]:
     """Return the hosts that do not use the new passphrase yet."""
-    return [name for name, changes in run.results.parts("rotate_passphrase_check", "changes").items() if changes]
+    return [name for name, changes in run.results.parts(Result.ROTATE_PASSPHRASE_CHECK, "changes").items() if changes]
 
 
 def jwt_rotation_order(run: Run) -> list[str]:
@@ -22,14 +23,14 @@ def jwt_rotation_order(run: Run) -> list[str]:
 
     Members without a Raft role come first, because an interrupted rotation may have broken them. The leader is last.
     """
-    statuses = run.results.parts("rotate_status", "status")
-    pending = [name for name, changes in run.results.parts("rotate_jwt_check", "changes").items() if changes]
+    statuses = run.results.parts(Result.ROTATE_STATUS, "status")
+    pending = [name for name, changes in run.results.parts(Result.ROTATE_JWT_CHECK, "changes").items() if changes]
     return sorted(pending, key=lambda name: (None, False, True).index(statuses[name].get("leader")))
 
 
-def secret_warnings(run: Run) -> list[str]:
+def secret_warnings(run: Run, reading: Result = Result.SECRETS_COMPARED) -> list[str]:
     """Return a warning if the members' passphrases differ, and one if their JWT secrets do."""
-    checksums = {name: read for name, read in run.results.parts("secrets_compared", "checksums").items() if read}
+    checksums = {name: read for name, read in run.results.parts(reading, "checksums").items() if read}
     if not checksums:
         return []
     reference = run.sequencer if run.sequencer in checksums else next(iter(checksums))
@@ -37,9 +38,7 @@ def secret_warnings(run: Run) -> list[str]:
     def list_differing(secret: str) -> str:
         return ", ".join(name for name, read in checksums.items() if read[secret] != checksums[reference][secret])
 
-    interrupted = ", ".join(
-        name for name, is_so in run.results.parts("secrets_compared", "interrupted").items() if is_so
-    )
+    interrupted = ", ".join(name for name, is_so in run.results.parts(reading, "interrupted").items() if is_so)
     warnings = []
     if differing := list_differing("passphrase"):
         warnings.append(

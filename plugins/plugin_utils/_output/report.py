@@ -134,7 +134,7 @@ class Commands(t.NamedTuple):
 
 
 class Decisions(t.TypedDict, total=False):
-    """Results by the name of their decision, for the report."""
+    """The results of the decisions that the report shows."""
 
     chain: ChainFacts
     preflight: Preflight
@@ -144,6 +144,19 @@ class Decisions(t.TypedDict, total=False):
     verify: VerifyResult
     health: RunSummary
     drill: DrillResult
+
+
+REPORTED = {
+    "describe_chain": "chain",
+    "preflight": "preflight",
+    "plan_run": "plan",
+    "cutover_outcome": "cutover",
+    "rollback_outcome": "rollback_outcome",
+    "verify_cluster": "verify",
+    "summarize_run": "health",
+    "measure_drill": "drill",
+}
+"""The key in ``Decisions`` for each of those decisions."""
 
 
 def report(

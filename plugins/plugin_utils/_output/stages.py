@@ -128,7 +128,7 @@ class Stages:
         if result.task.action == "evnode.sequencer_ha.decide" and result.data.get("about") != "request":
             self.tells_of_chain = True
             self.producing = str(result.data.get("producing") or self.producing)
-            if result.data.get("about") == "health":
+            if result.data.get("about") == "summarize_run":
                 self.health = "\n".join(result.data.get("lines") or [])
                 self.health_summary = str((result.data.get("health") or {}).get("summary", ""))
         if result.data.get("changed") and result.host not in stage.changed:

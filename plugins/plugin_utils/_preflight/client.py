@@ -11,6 +11,7 @@ from types import MappingProxyType
 
 from ...module_utils._node.client_flags import parse_flags
 from ...module_utils._types.host_facts import ClientSource, NewClient
+from .._run.registered import Result
 from .._run.run import Run
 
 
@@ -42,12 +43,12 @@ class Clients(t.NamedTuple):
 
 def clients(run: Run) -> Clients:
     """Return the clients that the provision stage installs, as the tasks of this run have read them."""
-    result = run.results.get("client_source", run.sequencer) or {}
+    result = run.results.get(Result.PROVISION_CLIENT_SOURCE, run.sequencer) or {}
     source = result.get("source")
     # A task that was skipped or has failed returns no ``needed``.
     results: dict[str, NewClient] = {
         name: client
-        for name, client in run.results.by_member("new_clients", run.chain["joining"]).items()
+        for name, client in run.results.by_member(Result.PROVISION_CLIENT, run.chain["joining"]).items()
         if client and "needed" in client
     }
     # Variables, contents of files and the command line may hold secrets.

@@ -17,6 +17,7 @@ from ...module_utils._types.profile import Profile
 from .._config.timings import max_rtt_ms, timings
 from .._findings.finding import Finding
 from .._run.chain import MemberFacts, OutdatedSequencer
+from .._run.registered import Result
 from .._run.results import UnreadableHost, host_facts_of, only_readable
 from .._run.run import Run
 from .client import Clients
@@ -177,7 +178,9 @@ def size(count: float) -> str:
 
 def inspected_hosts(run: Run) -> dict[str, HostFacts]:
     """Return the facts of the hosts that preflight has read; none in a run without preflight."""
-    return only_readable({name: host_facts_of(result) for name, result in run.results.by_member("host_facts").items()})
+    return only_readable(
+        {name: host_facts_of(result) for name, result in run.results.by_member(Result.PREFLIGHT_HOST).items()}
+    )
 
 
 def inventory_flags(run: Run) -> dict[str, list[str]]:
@@ -186,4 +189,6 @@ def inventory_flags(run: Run) -> dict[str, list[str]]:
 
 
 def rtt_measurements(run: Run) -> dict[str, list[RttMeasurement]]:
-    return {name: (result or {}).get("rtt") or [] for name, result in run.results.by_member("connections").items()}
+    return {
+        name: (result or {}).get("rtt") or [] for name, result in run.results.by_member(Result.PREFLIGHT_RTT).items()
+    }

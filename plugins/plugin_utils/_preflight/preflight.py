@@ -14,6 +14,7 @@ from .._clients.path import check_client_path
 from .._config.changes import by_member, new_environments
 from .._findings.finding import OK, CheckTable, Finding, format_table, is_blocked, merge_equal, sort_by_severity
 from .._health.da import da_readings
+from .._run.registered import Result
 from .._run.results import host_facts_of, unreadable
 from .._run.rules import RULES
 from .._run.run import Run
@@ -159,7 +160,8 @@ def preflight(run: Run) -> Preflight:
     """Return the ``verdicts`` of preflight, the same as a ``table``, and whether the run is ``blocked``."""
     chain = run.chain
     read = {
-        name: result or run.results.discovered[name] for name, result in run.results.by_member("host_facts").items()
+        name: result or run.results.discovered[name]
+        for name, result in run.results.by_member(Result.PREFLIGHT_HOST).items()
     }
     hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(run)
     check_results = run_preflight(
@@ -170,13 +172,13 @@ def preflight(run: Run) -> Preflight:
             sequencers=run.sequencers,
             joiners=run.joiners,
             rtt=rtt_measurements(run),
-            unmeasured=unreadable(run.results.by_member("connections"), "rtt"),
+            unmeasured=unreadable(run.results.by_member(Result.PREFLIGHT_RTT), "rtt"),
             ports=_port_probes(run),
-            da=da_readings(run),
+            da=da_readings(run, Result.PREFLIGHT_DA),
             client_path=list(check_client_path(run, new_clients.hosts)),
             outside=[
                 port
-                for result in run.results.by_member("connections").values()
+                for result in run.results.by_member(Result.PREFLIGHT_RTT).values()
                 for port in (result or {}).get("outside") or []
             ],
             options={
@@ -195,7 +197,7 @@ def preflight(run: Run) -> Preflight:
                 "member_overrides": by_member(run, "evnode_config_overrides"),
                 "environments": new_environments(run),
                 "starts_members": bool(chain["starting"]),
-                "settings": (run.results.get("host", run.sequencer) or {}).get("settings"),
+                "settings": (run.results.get(Result.DISCOVERY_SELF, run.sequencer) or {}).get("settings"),
                 "numbers": {name: run.settings.get(name) for name, rules in RULES.items() if rules.limits},
                 "intake_ports": run.settings.get("evnode_intake_ports"),
                 "close_raft_ports": run.settings.get("evnode_close_raft_ports"),
@@ -222,5 +224,5 @@ def _port_probes(run: Run) -> dict[str, list[PortProbe]]:
             {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}
             for answer in t.cast("list[PortProbe]", (result or {}).get("ports") or [])
         ]
-        for name, result in run.results.by_member("connections").items()
+        for name, result in run.results.by_member(Result.PREFLIGHT_RTT).items()
     }

@@ -10,6 +10,7 @@ import typing as t
 
 from ...module_utils._types.mode import Mode
 from .._run.chain import Endpoint, MemberFacts
+from .._run.registered import Result
 from .._run.run import Run
 
 _MAX_PORT = 65535
@@ -70,7 +71,7 @@ def copy_endpoints(run: Run) -> list[Endpoint]:
     if run.host not in _copy_targets(run):
         return []
     source = run.chain["seed_from"]
-    ports = run.results.parts("preflight_host", "host").get(source, {}).get("copy_ports") or []
+    ports = run.results.parts(Result.PREFLIGHT_HOST, "host").get(source, {}).get("copy_ports") or []
     return [
         {"name": source, "address": member["address"], "port": port}
         for member in run.chain["cluster"]["members"]
@@ -81,7 +82,7 @@ def copy_endpoints(run: Run) -> list[Endpoint]:
 
 def listening_members(run: Run) -> list[MemberFacts]:
     """Return the members of the running cluster that preflight has seen listening on its Raft port."""
-    chain, hosts = run.chain, run.results.parts("preflight_host", "host")
+    chain, hosts = run.chain, run.results.parts(Result.PREFLIGHT_HOST, "host")
     port = str((chain["old"] or chain["cluster"])["port"])
     return [
         member

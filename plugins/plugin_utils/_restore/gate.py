@@ -9,16 +9,14 @@ from __future__ import annotations
 from ...module_utils._backup.manifest import BackupError
 from ...module_utils._types.backup import DaScan, Sync
 from ...module_utils._types.mode import Mode
+from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
-
-SURVEY = "restore_survey"
-"""The variable in which the role registers the survey of each host."""
 
 
 def refuse_other_nodes(run: Run) -> None:
     """Raise BackupError if a reachable host produces blocks, could start to, or belongs to the cluster."""
-    for name, survey in run.results.by_member(SURVEY).items():
+    for name, survey in run.results.by_member(Result.RESTORE_SURVEY).items():
         is_target = name == run.sequencer
         if not is_target and (survey or {}).get("unreachable"):
             continue
@@ -67,7 +65,11 @@ def describe_sync(run: Run, sync: Sync) -> list[str]:
         + (f"agrees, at height {node['height']}" if node["height"] else f"FAILED: {node['error']}")
         for node in sync["full_nodes"]
     ]
-    unreachable = [name for name, survey in run.results.by_member(SURVEY).items() if (survey or {}).get("unreachable")]
+    unreachable = [
+        name
+        for name, survey in run.results.by_member(Result.RESTORE_SURVEY).items()
+        if (survey or {}).get("unreachable")
+    ]
     block_hash = f" (hash {sync['hash']})" if sync["hash"] else ""
     read = f"read up to its head, DA height {sync['da']['head']}, and has no later block"
     return [

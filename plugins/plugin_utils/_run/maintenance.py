@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import Maintenance
+from .registered import Result
 from .run import Run
 
 
@@ -21,7 +22,7 @@ def list_in_maintenance(names: Sequence[str], readings: Mapping[str, Maintenance
 
 def in_maintenance(run: Run) -> list[str]:
     """Return the members that were in maintenance at discovery."""
-    readings = run.results.parts("host", "maintenance")
+    readings = run.results.parts(Result.DISCOVERY_SELF, "maintenance")
     return list_in_maintenance(run.names, {name: reading for name, reading in readings.items() if reading})
 
 

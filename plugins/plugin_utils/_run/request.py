@@ -112,7 +112,7 @@ def _refuse_successor(run: Run) -> None:
     """Raise HaError unless an operator has named a member that is to lead."""
     name, successor = "evnode_leader", run.settings.successor
     # An earlier job of an AWX workflow sets both, to the member that led then.
-    if not run.settings.get("evnode_successor") and run.results.get("evnode_summary", run.sequencer):
+    if not run.settings.get("evnode_successor") and run.host_variable("evnode_summary", run.sequencer):
         name, successor = "evnode_successor", ""
     if successor not in run.names:
         raise HaError(

@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.status import Receipt, Status
 from .connection_errors import simplify_error
+from .registered import Result
 
 _T = t.TypeVar("_T")
 
@@ -59,41 +60,41 @@ class HostVariables:
 
 
 class TaskResults:
-    """``aliases``: the registered variable for each name under which a decision asks for a result."""
+    """The results that tasks have registered, by host."""
 
-    def __init__(self, hostvars: HostVariables, members: Sequence[str], aliases: Mapping[str, str]) -> None:
-        self._hostvars, self._members, self._aliases = hostvars, members, aliases
+    def __init__(self, hostvars: HostVariables, members: Sequence[str]) -> None:
+        self._hostvars, self._members = hostvars, members
 
-    def get(self, variable: str, host: str) -> t.Any:
-        """Return a variable of a host that the inventory or a task has set, None if there is none."""
-        return self._hostvars.of(host).get(self._aliases.get(variable, variable))
+    def get(self, variable: Result, host: str) -> t.Any:
+        """Return the result that a task has registered on a host, None if it has not run."""
+        return self._hostvars.of(host).get(variable.value)
 
-    def by_member(self, variable: str, hosts: Sequence[str] | None = None) -> dict[str, t.Any]:
+    def by_member(self, variable: Result, hosts: Sequence[str] | None = None) -> dict[str, t.Any]:
         """Return the result that a task has registered on each member, or on ``hosts``; None if it has not run."""
         return {name: self.get(variable, name) for name in (self._members if hosts is None else hosts)}
 
-    def parts(self, variable: str, key: str) -> dict[str, t.Any]:
+    def parts(self, variable: Result, key: str) -> dict[str, t.Any]:
         """Return one key of the result that a task has registered on each member, empty if it is missing."""
         return {name: (result or {}).get(key) or {} for name, result in self.by_member(variable).items()}
 
     @property
     def discovered(self) -> dict[str, t.Any]:
         """What discovery has read of each member's host; None if it has not run."""
-        return self.by_member("host")
+        return self.by_member(Result.DISCOVERY_SELF)
 
-    def status_results(self, variable: str) -> dict[str, Status | UnreadableHost]:
+    def status_results(self, variable: Result) -> dict[str, Status | UnreadableHost]:
         """Return the status that a task has read of each member, or why there is none."""
         return {name: _status_of(result) for name, result in self.by_member(variable).items()}
 
-    def statuses(self, variable: str) -> dict[str, Status]:
+    def statuses(self, variable: Result) -> dict[str, Status]:
         """Return the status of each member that a task could read. The other members are left out."""
         return only_readable(self.status_results(variable))
 
-    def earlier_statuses(self, variable: str) -> dict[str, Status]:
+    def earlier_statuses(self, variable: Result) -> dict[str, Status]:
         """Like ``statuses``, for the first of the task's two readings."""
         return {name: status for name, status in self.parts(variable, "earlier").items() if status}
 
-    def receipts(self, variable: str) -> dict[str, Receipt]:
+    def receipts(self, variable: Result) -> dict[str, Receipt]:
         """Return the receipt of the last handover on each member."""
         return self.parts(variable, "receipt")
 

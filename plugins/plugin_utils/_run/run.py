@@ -16,6 +16,7 @@ from ...module_utils._system.host_port import host_of
 from ...module_utils._types.profile import Profile
 from .addresses import found_on_hosts, is_address
 from .chain import ChainFacts
+from .registered import Result
 from .results import HostVariables, TaskResults
 from .settings import Settings
 
@@ -45,8 +46,8 @@ class Tags(t.NamedTuple):
 class Run:
     """A view of Ansible's variables. Contacts no host.
 
-    ``needs`` (required) and ``uses`` (optional) map an alias, which a decision uses, to a variable that a task has
-    registered. ``values`` are further arguments of the task. ``commands``: what the operator types to run each tag.
+    ``config_from``: the result that has the members' configuration files. ``values`` are further arguments of the task.
+    ``commands``: what the operator types to run each tag.
     """
 
     def __init__(
@@ -54,29 +55,21 @@ class Run:
         variables: Mapping[str, t.Any] | None,
         task_tags: Sequence[str] = (),
         *,
-        needs: Mapping[str, str] = MappingProxyType({}),
-        uses: Mapping[str, str] = MappingProxyType({}),
+        config_from: Result = Result.DISCOVERY_SELF,
         values: Mapping[str, t.Any] = MappingProxyType({}),
         commands: Mapping[str, str] = TAG_COMMANDS,
     ) -> None:
-        self.needs, self.values, self.commands = needs, values, commands
+        self.config_from, self.values, self.commands = config_from, values, commands
         self._variables, self._task_tags = variables or {}, task_tags
         self._groups = self._variables.get("groups") or {}
-        self._aliases = {
-            "host": "discovery_self",
-            "config": "discovery_self",
-            "chain": "discovery_chain",
-            **uses,
-            **needs,
-        }
-        hostvars = HostVariables(self._variables.get("hostvars") or {})
-        self.settings = Settings(hostvars, self.names, self.sequencer or next(iter(self.names), ""))
-        self.results = TaskResults(hostvars, self.names, self._aliases)
+        self._hostvars = HostVariables(self._variables.get("hostvars") or {})
+        self.settings = Settings(self._hostvars, self.names, self.sequencer or next(iter(self.names), ""))
+        self.results = TaskResults(self._hostvars, self.names)
 
     @property
     def tags(self) -> Tags:
         given = set(self.variable("playbook_tags") or self.variable("ansible_run_tags") or [])
-        request = self.results.get("discovery_request", "localhost")
+        request = self.results.get(Result.DISCOVERY_REQUEST, "localhost")
         skipped = {str(tag) for tag in self.variable("ansible_skip_tags") or []}
         return Tags(given, set(request["tags"]) if request else given, skipped, set(self._task_tags))
 
@@ -106,7 +99,7 @@ class Run:
     @property
     def chain(self) -> ChainFacts:
         """The result of discovery. Empty before it, so code that also runs without discovery uses ``find_chain``."""
-        return t.cast("ChainFacts", self._variables.get(self._aliases["chain"]) or {})
+        return t.cast("ChainFacts", self.result(Result.DISCOVERY_CHAIN) or {})
 
     def find_chain(self) -> ChainFacts | None:
         """Return the result of discovery, None if it has not run or has failed."""
@@ -128,12 +121,23 @@ class Run:
         return profile
 
     def variable(self, name: str) -> t.Any:
+        """Return a variable of Ansible, a play or a role. For a registered one, use ``result``."""
         return self._variables.get(name)
+
+    def host_variable(self, name: str, host: str) -> t.Any:
+        """Return a variable that the inventory sets for a host, None if there is none."""
+        return self._hostvars.of(host).get(name)
+
+    def result(self, variable: Result) -> t.Any:
+        """Return what a task has registered on this host, or with ``run_once``; None if it has not run."""
+        return self._variables.get(variable.value)
 
     @property
     def profiles(self) -> dict[str, Profile]:
         """The profile of each member that discovery has read. ``chain["unread"]`` has the others."""
-        return {name: profile for name, profile in self.results.parts("host", "sequencer").items() if profile}
+        return {
+            name: profile for name, profile in self.results.parts(Result.DISCOVERY_SELF, "sequencer").items() if profile
+        }
 
     @functools.cached_property
     def addresses(self) -> dict[str, str]:
@@ -165,7 +169,7 @@ class Run:
     @property
     def ids(self) -> dict[str, str]:
         """Raft node id of each member, without the suffix of the cluster."""
-        return {name: str(self.results.get("evnode_node_id", name) or name) for name in self.names}
+        return {name: str(self.host_variable("evnode_node_id", name) or name) for name in self.names}
 
 
 def cluster_suffix(number: int) -> str:

@@ -12,8 +12,7 @@
 
 - name: Check that a quorum remains while the follower is stopped
   evnode.sequencer_ha.decide:
-    about: backup
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: backup_member
     values:
       member: "{{ backup_choice.member }}"
   run_once: true

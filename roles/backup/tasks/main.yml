@@ -6,8 +6,7 @@
 
 - name: Choose a follower that can stop without a loss of quorum
   evnode.sequencer_ha.decide:
-    about: backup
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: backup_member
   run_once: true
   register: backup_choice
 

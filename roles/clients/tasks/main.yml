@@ -6,8 +6,7 @@
 
 - name: Check the client ports
   evnode.sequencer_ha.decide:
-    about: client_path
-    needs: { chain: discovery_chain }
+    about: require_client_path
   run_once: true
   register: clients_checked
 

@@ -20,8 +20,7 @@
 
 - name: Determine the chain's state and the required steps
   evnode.sequencer_ha.decide:
-    about: chain
-    needs: { host: discovery_self }
+    about: describe_chain
   run_once: true
   register: discovery_chain
 

@@ -6,8 +6,7 @@
 
 - name: Check that the cluster tolerates one failure
   evnode.sequencer_ha.decide:
-    about: spare_member
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: require_spare_member
   run_once: true
   register: drill_gate
 
@@ -45,8 +44,7 @@
 
 - name: Measure the downtime
   evnode.sequencer_ha.decide:
-    about: drill
-    needs: { chain: discovery_chain, current: verification_current, after: drill_after }
+    about: measure_drill
     values:
       kind: "{{ drill_kind }}"
       earlier: "{{ drill_ended.faults | default([]) }}"
@@ -64,8 +62,7 @@
 
 - name: Check that publishing has continued
   evnode.sequencer_ha.decide:
-    about: da_published
-    needs: { submission: drill_submission }
+    about: require_da_published
     values:
       kind: "{{ drill_kind }}"
       timeout_s: "{{ drill_da.timeout_s }}"
@@ -87,8 +84,7 @@
 
     - name: Check that clients reach the new leader
       evnode.sequencer_ha.decide:
-        about: clients_routed
-        needs: { status: drill_clients }
+        about: require_clients_routed
         values:
           kind: "{{ drill_kind }}"
       run_once: true

@@ -23,8 +23,7 @@
 
 - name: Check that every member could publish to the DA layer
   evnode.sequencer_ha.decide:
-    about: da_drill
-    needs: { chain: discovery_chain, status: drill_da_status }
+    about: check_da_before_drill
   run_once: true
   register: drill_da
 

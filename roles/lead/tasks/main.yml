@@ -21,8 +21,7 @@
 
 - name: Check that the new leader can produce blocks
   evnode.sequencer_ha.decide:
-    about: lead
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: check_leadership_transfer
   run_once: true
   register: lead_decision
 

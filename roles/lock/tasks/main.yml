@@ -1,13 +1,7 @@
 ---
 - name: Check block production and the plan approval
   evnode.sequencer_ha.decide:
-    about: approval
-    needs: { chain: discovery_chain }
-    uses:
-      host_facts: preflight_host
-      connections: preflight_rtt
-      client_source: provision_client_source
-      new_clients: provision_client
+    about: check_start
   run_once: true
 
 - name: Acquire the run lock on the member

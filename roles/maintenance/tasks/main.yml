@@ -8,8 +8,7 @@
 
 - name: Check that the cluster keeps its quorum without the member
   evnode.sequencer_ha.decide:
-    about: maintenance
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: check_maintenance_stop
   run_once: true
   register: maintenance_gate
 

@@ -1,8 +1,7 @@
 ---
 - name: Compare the configuration with the inventory
   evnode.sequencer_ha.decide:
-    about: config
-    needs: { chain: discovery_chain }
+    about: check_config
     values:
       strict: "{{ node_config_strict | bool }}"
   run_once: true

@@ -10,8 +10,7 @@
 
 - name: List the restarted members and the pending restarts
   evnode.sequencer_ha.decide:
-    about: config_applied
-    needs: { checked: node_config_checked, config: node_config_reread }
+    about: report_restarts
   run_once: true
   register: node_config_applied
 

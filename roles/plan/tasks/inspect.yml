@@ -16,8 +16,7 @@
 
 - name: Check whether the cluster is up to date
   evnode.sequencer_ha.decide:
-    about: inspection
-    needs: { inspection: plan_member, ports: plan_member, secrets_compared: plan_member }
+    about: evaluate_inspection
   run_once: true
   register: plan_inspection
 

@@ -9,13 +9,7 @@
 
 - name: Build the plan
   evnode.sequencer_ha.decide:
-    about: plan
-    needs: { chain: discovery_chain }
-    uses:
-      host_facts: preflight_host
-      connections: preflight_rtt
-      client_source: provision_client_source
-      new_clients: provision_client
+    about: plan_run
   run_once: true
   register: plan_made
 

@@ -12,8 +12,6 @@
 - name: Evaluate the preflight checks
   evnode.sequencer_ha.decide:
     about: preflight
-    needs: { chain: discovery_chain, host_facts: preflight_host, connections: preflight_rtt }
-    uses: { client_source: provision_client_source, new_clients: provision_client, da: preflight_da }
   run_once: true
   register: preflight_result
 

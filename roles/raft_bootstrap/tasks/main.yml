@@ -9,8 +9,7 @@
 
 - name: Evaluate the handover results
   evnode.sequencer_ha.decide:
-    about: cutover
-    needs: { chain: discovery_chain, handover: raft_bootstrap_handover }
+    about: cutover_outcome
     values:
       rollback: "{{ rollback_outcome | default({}) }}"
   run_once: true

@@ -22,8 +22,7 @@
 
 - name: Decide which members may start
   evnode.sequencer_ha.decide:
-    about: outage
-    needs: { chain: discovery_chain, recorded: raft_bootstrap_recorded, outage: raft_bootstrap_outage }
+    about: recover_from_outage
   run_once: true
   register: raft_bootstrap_recovery
 

@@ -12,8 +12,7 @@
 
 - name: Check that enough members have all committed Raft entries
   evnode.sequencer_ha.decide:
-    about: replace
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: check_replacement
   run_once: true
 
 - name: Start the new member

@@ -8,7 +8,5 @@
 - name: Find missing or outdated Raft firewall rules
   evnode.sequencer_ha.decide:
     about: raft_ports
-    needs: { ports: raft_ports_read }
-    uses: { services: node_config_services }
   run_once: true
   register: raft_ports_compared

@@ -10,11 +10,10 @@
     newest: 20
     compare: 1000
   timeout: 300
-  register: rebuild_blocks
+  register: verification_status # noqa: var-naming[no-role-prefix] the input of verify_cluster
 - name: Compare the members' blocks
   evnode.sequencer_ha.decide:
-    about: verify
-    needs: { status: rebuild_blocks }
+    about: verify_cluster
   run_once: true
   register: rebuild_verified
 
@@ -25,7 +24,6 @@
 - name: Check that a quorum of the other members has the whole Raft log
   evnode.sequencer_ha.decide:
     about: rebuild
-    needs: { chain: discovery_chain, blocks: rebuild_blocks, reference: verification_reference, current: verification_current }
   run_once: true
   register: rebuild_plan
 

@@ -26,6 +26,5 @@
 - name: Check that a quorum remains during each restart
   evnode.sequencer_ha.decide:
     about: restart_scope
-    needs: { chain: discovery_chain, before: restart_before }
   run_once: true
   register: restart_scope

@@ -7,8 +7,7 @@
     verification_reads_da: true
 - name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
-    about: peers_in_sync
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: require_peers_in_sync
     values:
       member: "{{ restart_member }}"
       down: "{{ restart_scope.down }}"

@@ -7,8 +7,7 @@
 
 - name: Check that the restarted member may lead
   evnode.sequencer_ha.decide:
-    about: lead
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: check_leadership_transfer
     values:
       successor: "{{ restart_member }}"
   run_once: true

@@ -17,9 +17,7 @@
 
 - name: Summarize the restarts and the downtime
   evnode.sequencer_ha.decide:
-    about: restarted
-    needs: { chain: discovery_chain, before: restart_before, examined: restart_examined }
-    uses: { joined: restart_joined, shortened: restart_shortened, after: restart_after }
+    about: restart_report
   run_once: true
   register: restart_reported
 

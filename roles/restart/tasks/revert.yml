@@ -1,8 +1,7 @@
 ---
 - name: List the members to revert
   evnode.sequencer_ha.decide:
-    about: revert
-    needs: { chain: discovery_chain }
+    about: plan_revert
   run_once: true
   register: restart_revert
 
@@ -44,6 +43,5 @@
 
 - name: Report the failure
   evnode.sequencer_ha.decide:
-    about: reverted
-    needs: { chain: discovery_chain }
+    about: report_revert
   run_once: true

@@ -11,8 +11,7 @@
 
 - name: Determine the order of the restarts
   evnode.sequencer_ha.decide:
-    about: restart_steps
-    needs: { chain: discovery_chain, before: restart_before, examined: restart_examined }
+    about: restart_order
   run_once: true
   register: restart_ordered
 

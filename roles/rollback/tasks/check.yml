@@ -14,8 +14,7 @@
 
 - name: Check that a rollback is possible
   evnode.sequencer_ha.decide:
-    about: rollback
-    needs: { chain: discovery_chain, status: rollback_status }
+    about: check_rollback
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
   run_once: true

@@ -11,8 +11,7 @@
 
 - name: Evaluate the single sequencer's DA access
   evnode.sequencer_ha.decide:
-    about: da_rollback
-    uses: { da: rollback_da }
+    about: rollback_warnings
   run_once: true
   register: rollback_da_checked
   ignore_errors: true

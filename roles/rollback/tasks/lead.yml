@@ -11,8 +11,7 @@
 
     - name: Check that a transfer keeps the DA-included height advancing
       evnode.sequencer_ha.decide:
-        about: rollback_lead
-        needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+        about: plan_transfer_before_rollback
       run_once: true
       register: rollback_lead
 

@@ -20,7 +20,6 @@
 - name: List the steps that check mode skips
   evnode.sequencer_ha.decide:
     about: rollback_steps
-    needs: { chain: discovery_chain }
   run_once: true
   register: rollback_rehearsed
   when: ansible_check_mode
@@ -82,7 +81,6 @@
 - name: Evaluate the handover results
   evnode.sequencer_ha.decide:
     about: rollback_outcome
-    needs: { chain: discovery_chain, handover: raft_bootstrap_handover }
   run_once: true
   register: rollback_outcome
 - name: Check that the single sequencer is producing blocks

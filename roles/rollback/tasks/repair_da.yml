@@ -9,8 +9,7 @@
 
 - name: Check that all members are in sync before the DA repair
   evnode.sequencer_ha.decide:
-    about: rollback_repair
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: plan_repair_before_rollback
   run_once: true
   register: rollback_repair
 
@@ -83,6 +82,5 @@
 
 - name: Check that the sequencer's host leads and its DA-included height is current
   evnode.sequencer_ha.decide:
-    about: rollback_repaired
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: require_repaired
   run_once: true

@@ -2,8 +2,7 @@
 # Nothing here fails: a rollback is the emergency exit.
 - name: Compare the cluster's settings with the single sequencer's
   evnode.sequencer_ha.decide:
-    about: rollback_config
-    needs: { chain: discovery_chain }
+    about: check_rollback_config
   run_once: true
   register: node_config_checked # noqa: var-naming[no-role-prefix] the role node_config uses it in place of its own check
   ignore_errors: true

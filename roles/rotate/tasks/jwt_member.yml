@@ -5,8 +5,7 @@
     tasks_from: in_sync.yml
 - name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
-    about: peers_in_sync
-    needs: { chain: discovery_chain, reference: verification_reference, current: verification_current }
+    about: require_peers_in_sync
     values:
       member: "{{ rotate_member }}"
   run_once: true

@@ -11,6 +11,5 @@
 
 - name: Check that the DA nodes accept the settings in the inventory
   evnode.sequencer_ha.decide:
-    about: da_access
-    needs: { da: verification_da_access }
+    about: require_da_access
   run_once: true

@@ -22,9 +22,7 @@
 
 - name: Compute the health of the chain
   evnode.sequencer_ha.decide:
-    about: health
-    needs: { status: verification_health }
-    uses: { config: verification_health }
+    about: summarize_run
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
       rollback: "{{ rollback_outcome | default({}) }}"

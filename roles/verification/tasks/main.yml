@@ -16,8 +16,7 @@
 
 - name: Compare the members
   evnode.sequencer_ha.decide:
-    about: verify
-    needs: { status: verification_status }
+    about: verify_cluster
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
   run_once: true

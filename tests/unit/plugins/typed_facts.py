@@ -34,6 +34,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.chain imp
     MemberFacts,
     OutdatedSequencer,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.registered import Result
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.results import UnreadableHost
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
@@ -131,8 +132,10 @@ def _complete_result(result: t.Any) -> t.Any:
 def complete_statuses(statuses: t.Mapping[str, t.Any]) -> dict[str, t.Any]:
     """Complete the status of each member. None, or a failed result of Ansible, stands for an unreadable host."""
     results = {name: {"status": complete(Status, one)} if _was_read(one) else one for name, one in statuses.items()}
-    hostvars = {name: {"status": result} for name, result in results.items()}
-    return Run({"groups": {"evnode_members": list(results)}, "hostvars": hostvars}).results.status_results("status")
+    hostvars = {name: {"verification_status": result} for name, result in results.items()}
+    return Run({"groups": {"evnode_members": list(results)}, "hostvars": hostvars}).results.status_results(
+        Result.VERIFICATION_STATUS
+    )
 
 
 def make_evidence(*args: t.Any, **kwargs: t.Any) -> Evidence:

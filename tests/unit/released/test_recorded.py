@@ -84,9 +84,11 @@ def test_report_json():
     results["node-3"] = member("node-3", execution={"height": 400}, missing_protections=[NO_NFT])
     decisions = {
         "chain": chain_of(HOSTS)["discovery_chain"],
-        "plan": run_decision("plan", HOSTS, **chain_of(HOSTS)),
+        "plan": run_decision("plan_run", HOSTS, **chain_of(HOSTS)),
         "cutover": HANDOVER,
-        "verify": run_decision("verify", {name: {"verification_status": result} for name, result in results.items()}),
+        "verify": run_decision(
+            "verify_cluster", {name: {"verification_status": result} for name, result in results.items()}
+        ),
         "health": closing(results, "all"),
     }
     assert changes("report", report(decisions, stages(), "now")) == {}
@@ -105,7 +107,7 @@ def test_plan_fingerprints():
     fingerprints = {}
     for name, settings in inventories.items():
         hosts = {host: {**variables, **settings} for host, variables in HOSTS.items()}
-        fingerprints[name] = run_decision("plan", hosts, **chain_of(hosts))["fingerprint"]
+        fingerprints[name] = run_decision("plan_run", hosts, **chain_of(hosts))["fingerprint"]
     assert changes("fingerprints", fingerprints) == {}
 
 

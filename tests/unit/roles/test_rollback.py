@@ -23,7 +23,7 @@ def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: P
     answers = {"decide": failure, "da_info": failure}
     run = run_with_stubs(tmp_path, [role("rollback", "settings")], hosts, answers)
     assert "WARNING: The rollback may revert settings" in run.shown
-    assert run.calls[-1].arguments["about"] == "da_rollback"
+    assert run.calls[-1].arguments["about"] == "rollback_warnings"
 
 
 @pytest.mark.parametrize(("trust", "is_complete"), [("", False), ("", True), ("node-1", False)])

@@ -14,7 +14,7 @@ import types
 import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_config
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import decide
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import DECISIONS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import Snapshot
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete_variables
@@ -181,14 +181,14 @@ class Cluster:
 
     def decide(self, about: str, *, strict: bool = True) -> str:
         """Make a decision, and return the lines that the run prints."""
-        decision: dict[str, t.Any] = decide(about, self.inventory(strict=strict))
-        if about != "config_applied":
+        decision: t.Any = DECISIONS[about].function(self.inventory(strict=strict))
+        if about != "report_restarts":
             self.shared["node_config_checked"] = decision
         return "\n".join(decision["lines"])
 
     def plan(self) -> str:
         self.read()
-        return self.decide("config")
+        return self.decide("check_config")
 
     def write(self, name: str, stage: str, modes: list[str], *, diff: bool = False) -> dict[str, t.Any]:
         members = [
@@ -240,11 +240,11 @@ class Cluster:
     def apply(self, *, restarts_leader: bool = False, strict: bool = True) -> str:
         """Run the playbook without tags, or the rolling restart. The sequencer's host leads."""
         self.read()
-        before = self.decide("config", strict=strict)
+        before = self.decide("check_config", strict=strict)
         self.finalize(restarts_leader=restarts_leader)
         for name, host in self.hosts.items():
             self.registered[name]["discovery_self"] = {"config": host.read_config()}
-        return f"{before}\n{self.decide('config_applied')}".strip()
+        return f"{before}\n{self.decide('report_restarts')}".strip()
 
     def lose(self, name: str) -> None:
         self.hosts[name] = Host(self.hosts[name].number)
@@ -254,7 +254,7 @@ class Cluster:
     def replace(self, name: str) -> str:
         self.lose(name)
         self.read("replace")
-        shown = self.decide("config")
+        shown = self.decide("check_config")
         self.write(name, "final", ["follower", "raft"])
         self.hosts[name].cluster = self.hosts[self.sequencer].cluster
         self.hosts[name].start("raft")
@@ -263,7 +263,7 @@ class Cluster:
 
     def rollback(self, state: str = "cluster") -> str:
         self.read(state)
-        shown = self.decide("rollback_config")
+        shown = self.decide("check_rollback_config")
         for name in self.hosts:
             self.write(name, "final", ["single", "follower"] if name == self.sequencer else ["follower"])
         for name, host in self.hosts.items():

@@ -20,7 +20,6 @@ from jinja2 import ChainableUndefined
 from jinja2.nativetypes import NativeEnvironment
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import decide, host_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import DECISIONS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan import approval
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.rules import RULES
@@ -100,12 +99,12 @@ def test_unknown_decision_or_missing_input_is_refused() -> None:
         run_decision("everything", {})
     hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={})
     assert "no member has preflight_host, preflight_rtt." in preflight(hosts)["msg"]
-    assert "no member has discovery_chain" in run_decision("plan", hosts)["msg"]
+    assert "no member has discovery_chain" in run_decision("plan_run", hosts)["msg"]
 
 
 def test_a_chain_with_one_sequencer_gets_its_first_cluster() -> None:
     chain = run_decision(
-        "chain", discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
+        "describe_chain", discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
     )
     assert (chain["state"], chain["changes"], chain["joining"]) == ("single", True, ["node-2", "node-3"])
     instance = chain["cluster"]
@@ -128,7 +127,7 @@ def test_next_cluster_has_its_number_in_all_names() -> None:
     """A member of the old cluster that comes back therefore gets no votes."""
     back = {**PROFILE, "cluster": 1}
     instance = run_decision(
-        "chain", discovered_hosts(node_1=back, node_2={"mode": "follower"}, node_3={"mode": "follower"})
+        "describe_chain", discovered_hosts(node_1=back, node_2={"mode": "follower"}, node_3={"mode": "follower"})
     )["cluster"]
     assert (instance["number"], instance["port"], instance["handover_port"]) == (2, 5002, 5001)
     assert instance["raft_dir"] == "/srv/chain/raft-2"
@@ -136,28 +135,28 @@ def test_next_cluster_has_its_number_in_all_names() -> None:
 
 
 def test_complete_cluster_needs_no_change() -> None:
-    chain = run_decision("chain", discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT))
+    chain = run_decision("describe_chain", discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT))
     assert (chain["state"], chain["joining"], chain["raft_members"], chain["old"]) == ("cluster", [], NAMES, None)
     assert chain["cluster"]["number"] == 1
 
 
 def test_new_machine_under_an_old_name_requires_a_new_cluster() -> None:
     hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3={"mode": "absent"})
-    chain = run_decision("chain", hosts)
+    chain = run_decision("describe_chain", hosts)
     assert (chain["state"], chain["joining"]) == ("regroup", ["node-3"])
     assert (chain["old"]["number"], chain["cluster"]["number"]) == (1, 2)
     # A read-only run sees the cluster as it is, and a plan shows what a run without tags would do.
-    assert run_decision("chain", hosts, ansible_run_tags=["status"])["state"] == "committed"
-    assert run_decision("chain", hosts, ansible_run_tags=["preflight", "plan"])["state"] == "regroup"
+    assert run_decision("describe_chain", hosts, ansible_run_tags=["status"])["state"] == "committed"
+    assert run_decision("describe_chain", hosts, ansible_run_tags=["preflight", "plan"])["state"] == "regroup"
 
 
 def test_wiped_host_replaces_its_old_member() -> None:
     for left in ("absent", "follower"):
         hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3={"mode": left})
-        chain = run_decision("chain", {name: {**own, "evnode_wiped": "node-3"} for name, own in hosts.items()})
+        chain = run_decision("describe_chain", {name: {**own, "evnode_wiped": "node-3"} for name, own in hosts.items()})
         assert (chain["state"], chain["joining"], chain["cluster"]["number"]) == ("replace", ["node-3"], 1)
         wiped = {name: {**own, "evnode_wiped": "node-3"} for name, own in hosts.items()}
-        assert run_decision("chain", wiped, ansible_run_tags=["preflight", "plan"])["state"] == "replace"
+        assert run_decision("describe_chain", wiped, ansible_run_tags=["preflight", "plan"])["state"] == "replace"
 
 
 @pytest.mark.parametrize("handed_over", [True, False])
@@ -166,25 +165,27 @@ def test_evnode_wiped_is_refused_for_a_running_member(handed_over: bool) -> None
     runs = {"sequencer": {**RAFT, "active_state": "active", "handed_over": handed_over}}
     hosts = {name: {"discovery_self": runs, "evnode_wiped": "node-3"} for name in NAMES}
     for tags in (["all"], ["preflight", "plan"]):
-        chain = run_decision("chain", hosts, ansible_run_tags=tags)
+        chain = run_decision("describe_chain", hosts, ansible_run_tags=tags)
         if handed_over:
             assert "is node-3, but that member is running in the cluster" in chain["msg"]
         else:
             assert chain["state"] == "cluster"
-    assert run_decision("chain", hosts, ansible_run_tags=["rollback"])["state"] == "cluster"
+    assert run_decision("describe_chain", hosts, ansible_run_tags=["rollback"])["state"] == "cluster"
 
 
 def test_only_stopped_or_disabled_members_are_started() -> None:
     runs = {**RAFT, "active_state": "active"}
-    assert run_decision("chain", discovered_hosts(node_1=runs, node_2=runs, node_3=runs))["starting"] == []
+    assert run_decision("describe_chain", discovered_hosts(node_1=runs, node_2=runs, node_3=runs))["starting"] == []
     stopped, disabled = {**runs, "active_state": "failed"}, {**runs, "enabled": False}
-    assert run_decision("chain", discovered_hosts(node_1=runs, node_2=stopped, node_3=disabled))["starting"] == [
+    assert run_decision("describe_chain", discovered_hosts(node_1=runs, node_2=stopped, node_3=disabled))[
+        "starting"
+    ] == [
         "node-2",
         "node-3",
     ]
     incomplete = discovered_hosts(node_1=runs, node_2=runs, node_3={"mode": "follower", "active_state": "active"})
-    assert run_decision("chain", incomplete)["starting"] == NAMES
-    assert run_decision("chain", discovered_hosts(node_1=PROFILE, node_2={}, node_3={}))["starting"] == []
+    assert run_decision("describe_chain", incomplete)["starting"] == NAMES
+    assert run_decision("describe_chain", discovered_hosts(node_1=PROFILE, node_2={}, node_3={}))["starting"] == []
 
 
 def test_raft_firewall_is_updated_only_on_active_members_that_differ() -> None:
@@ -218,10 +219,10 @@ def test_raft_firewall_is_updated_only_on_active_members_that_differ() -> None:
 def test_preparing_never_stops_the_sequencer_for_a_copy(seed: str, height: int) -> None:
     hosts = discovered_hosts(node_1={**PROFILE, "node": {"height": height}}, node_2={"mode": "follower"}, node_3={})
     chosen = {name: {**own, "evnode_seed": seed} for name, own in hosts.items()}
-    assert run_decision("chain", chosen)["seed"] == "copy"
-    assert "never stops the sequencer" in run_decision("chain", chosen, ansible_run_tags=["prepare"])["msg"]
+    assert run_decision("describe_chain", chosen)["seed"] == "copy"
+    assert "never stops the sequencer" in run_decision("describe_chain", chosen, ansible_run_tags=["prepare"])["msg"]
     elsewhere = {name: {**own, "evnode_seed_from": "node-2"} for name, own in chosen.items()}
-    assert run_decision("chain", elsewhere, ansible_run_tags=["prepare"])["seed"] == "copy"
+    assert run_decision("describe_chain", elsewhere, ansible_run_tags=["prepare"])["seed"] == "copy"
 
 
 @pytest.mark.parametrize(
@@ -250,7 +251,7 @@ def test_new_member_copies_from_a_follower_that_can_be_stopped(
     profiles[names[-1]] = {"mode": "absent"}
     settings = {"evnode_wiped": names[-1], **chosen}
     hosts = {name: {"discovery_self": {"sequencer": profile}, **settings} for name, profile in profiles.items()}
-    chain = run_decision("chain", hosts, groups=members(count))
+    chain = run_decision("describe_chain", hosts, groups=members(count))
     assert chain["state"] == "replace", chain
     assert (chain["seed"], chain["seed_from"]) == expected
 
@@ -261,9 +262,9 @@ def test_auto_stops_no_member_of_a_running_cluster() -> None:
         name: {**own, "evnode_seed": "auto"}
         for name, own in discovered_hosts(node_1=long_chain, node_2=RAFT, node_3={"mode": "absent"}).items()
     }
-    assert run_decision("chain", hosts)["seed"] == "follow"
+    assert run_decision("describe_chain", hosts)["seed"] == "follow"
     elsewhere = {name: {**own, "evnode_seed_from": "node-2"} for name, own in hosts.items()}
-    assert run_decision("chain", elsewhere)["seed"] == "copy"
+    assert run_decision("describe_chain", elsewhere)["seed"] == "copy"
 
 
 def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
@@ -284,7 +285,7 @@ def read_twice(before: int = 1200, **now: t.Any) -> dict[str, t.Any]:
 )
 def test_blank_member_joins_only_if_a_quorum_is_in_sync(second: t.Any, in_sync_members: t.Any) -> None:
     hosts = {"node-1": read_twice(90, raft_index=93), "node-2": second}
-    decision = run_decision("replace", hosts, discovery_chain={**CHAIN, "joining": ["node-3"]})
+    decision = run_decision("check_replacement", hosts, discovery_chain={**CHAIN, "joining": ["node-3"]})
     assert decision.get("in_sync") == in_sync_members
     if in_sync_members is None:
         assert "2 other members must have the complete Raft log" in decision["msg"]
@@ -297,9 +298,9 @@ def test_members_of_a_fast_chain_are_in_sync_although_queried_in_turn() -> None:
         name: read_twice(index, raft_index=index + 30, leader=name == "node-1")
         for name, index in zip(NAMES, (1000, 1009, 1030), strict=True)
     }
-    assert run_decision("spare_member", hosts, discovery_chain=CHAIN)["in_sync"] == NAMES
+    assert run_decision("require_spare_member", hosts, discovery_chain=CHAIN)["in_sync"] == NAMES
     hosts["node-3"]["verification_current"]["status"]["raft_index"] = 1029
-    refused = run_decision("spare_member", hosts, discovery_chain=CHAIN)["msg"]
+    refused = run_decision("require_spare_member", hosts, discovery_chain=CHAIN)["msg"]
     assert "2 of 3). Not in sync: node-3 (Raft index 1029 of 1030). Nothing was changed" in refused
 
 
@@ -316,7 +317,7 @@ def test_members_of_a_fast_chain_are_in_sync_although_queried_in_turn() -> None:
 def test_member_is_in_sync_only_if_node_and_client_are(change: t.Any, lag: str | None) -> None:
     """ev-node elects members by their Raft log, even those that cannot produce the next block."""
     hosts = {"node-1": read_twice(leader=True), "node-2": read_twice(), "node-3": read_twice(**change)}
-    decision = run_decision("spare_member", hosts, discovery_chain=CHAIN)
+    decision = run_decision("require_spare_member", hosts, discovery_chain=CHAIN)
     assert (lag is None) == ("in_sync" in decision)
     assert lag is None or f"2 of 3). Not in sync: node-3 ({lag}). Nothing was changed" in decision["msg"]
 
@@ -328,7 +329,7 @@ def test_member_is_in_sync_only_if_node_and_client_are(change: t.Any, lag: str |
 )
 def test_member_restarts_only_while_all_others_are_in_sync(member: str, raft: bool | None, refused: bool) -> None:
     hosts = {"node-1": read_twice(raft=raft), "node-2": read_twice(), "node-3": read_twice(height=200)}
-    decision = run_decision("peers_in_sync", hosts, discovery_chain=CHAIN, restart_member=member)
+    decision = run_decision("require_peers_in_sync", hosts, discovery_chain=CHAIN, restart_member=member)
     assert decision.get("failed", False) is refused
     assert not refused or "Not in sync: node-3 (height 200 of 400)" in decision["msg"]
     assert not refused or decision["msg"].startswith("node-1 was not restarted")
@@ -355,7 +356,7 @@ def test_leadership_is_transferred_only_to_a_member_that_can_produce(
         }
         for name in NAMES
     }
-    decision = run_decision("lead", hosts, discovery_chain=CHAIN)
+    decision = run_decision("check_leadership_transfer", hosts, discovery_chain=CHAIN)
     assert (decision.get("leader"), decision.get("successor")) == (("node-1", successor) if allowed else (None, None))
     assert allowed or f"Not in sync: {lagging[0]} (height 200 of 400). node-1 still leads" in decision["msg"]
 
@@ -367,7 +368,7 @@ def test_leadership_is_transferred_only_to_a_member_that_can_produce(
 )
 def test_drill_requires_exactly_one_leader(leaders: list[str], refusal: str | None) -> None:
     hosts = {name: read_twice(leader=name in leaders) for name in NAMES}
-    decision = run_decision("spare_member", hosts, discovery_chain=CHAIN)
+    decision = run_decision("require_spare_member", hosts, discovery_chain=CHAIN)
     assert decision.get("leader") == (None if refusal else leaders[0])
     assert refusal is None or re.search(rf"one leader \(leaders: {refusal}\).* Nothing was changed", decision["msg"])
 
@@ -382,7 +383,7 @@ def drill_decision(first_read: int = 95, heartbeat_ms: float = 350) -> dict[str,
         "verification_current": {"status": {"height": 100, "leader": True}},
         "drill_after": {"status": {"headers": headers, "leader": True}},
     }
-    return run_decision("drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": RAFT})
+    return run_decision("measure_drill", {"node-1": known}, drill_kind="stopped", discovery_chain={"sequencer": RAFT})
 
 
 @pytest.mark.parametrize(("first_read", "downtime"), [(95, 1.5), (101, None)], ids=["all", "too few"])
@@ -402,7 +403,9 @@ def test_drill_reports_the_election_delay_and_how_to_shorten_it() -> None:
 
 def test_quorum_cannot_be_removed() -> None:
     five = {**RAFT, "membership": {f"node-{number}": f"10.0.0.{number}:5001" for number in (1, 6, 7, 8, 9)}}
-    refused = run_decision("chain", discovered_hosts(node_1=five, node_2={"mode": "absent"}, node_3={"mode": "absent"}))
+    refused = run_decision(
+        "describe_chain", discovered_hosts(node_1=five, node_2={"mode": "absent"}, node_3={"mode": "absent"})
+    )
     assert refused["failed"] and "Cannot change the members of the cluster: node-6, node-7, node-8" in refused["msg"]
 
 
@@ -415,17 +418,17 @@ def test_quorum_cannot_be_removed() -> None:
 def test_cutover_refuses_an_invalid_member_count(tags: dict[str, t.Any], count: int) -> None:
     groups = members(count)
     hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={}, node_4={})
-    refused = run_decision("chain", hosts, groups=groups, **tags)
+    refused = run_decision("describe_chain", hosts, groups=groups, **tags)
     assert refused["failed"] and f"odd number of members, at least 3, but the inventory has {count}" in refused["msg"]
     # Preflight reports it together with its other findings.
-    assert run_decision("chain", hosts, groups=groups)["state"] == "single"
+    assert run_decision("describe_chain", hosts, groups=groups)["state"] == "single"
 
 
 def test_membership_change_refuses_an_invalid_member_count() -> None:
     hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT, node_4={"mode": "absent"})
-    refused = run_decision("chain", hosts, groups=members(4), ansible_run_tags=["cutover"])
+    refused = run_decision("describe_chain", hosts, groups=members(4), ansible_run_tags=["cutover"])
     assert refused["failed"] and "odd number of members, at least 3, but the inventory has 4" in refused["msg"]
-    assert run_decision("chain", hosts, groups=members(4), ansible_run_tags=["status"])["state"] == "committed"
+    assert run_decision("describe_chain", hosts, groups=members(4), ansible_run_tags=["status"])["state"] == "committed"
 
 
 @pytest.mark.parametrize("tag", ["status", "cutover", "restart", "rollback"])
@@ -433,15 +436,15 @@ def test_existing_cluster_of_four_can_be_operated(tag: str) -> None:
     names = [f"node-{number}" for number in range(1, 5)]
     raft = {**RAFT, "membership": {name: f"10.0.0.{name[-1]}:5001" for name in names}}
     hosts = {name: {"discovery_self": {"sequencer": raft}} for name in names}
-    assert run_decision("chain", hosts, groups=members(4), ansible_run_tags=[tag])["state"] == "cluster"
+    assert run_decision("describe_chain", hosts, groups=members(4), ansible_run_tags=[tag])["state"] == "cluster"
 
 
 def test_chain_settings_must_be_equal_on_all_members() -> None:
     hosts = discovered_hosts(node_1=PROFILE, node_2={}, node_3={})
     hosts["node-1"]["evnode_seed"] = "follow"  # the same as the default
-    assert run_decision("chain", hosts)["state"] == "single"
+    assert run_decision("describe_chain", hosts)["state"] == "single"
     hosts["node-3"] |= {"evnode_seed": "copy", "evnode_config_overrides": {"da.auth_token": "may differ"}}
-    message = run_decision("chain", hosts)["msg"]
+    message = run_decision("describe_chain", hosts)["msg"]
     assert 'evnode_seed is "copy" on node-3 and "follow" on node-1.' in message
     assert "evnode_config_overrides" not in message
 
@@ -450,12 +453,12 @@ def test_unreadable_members_are_reported_together() -> None:
     hosts = discovered_hosts(node_1=PROFILE)
     hosts["node-2"] = {"discovery_self": {"unreachable": True, "msg": "no route"}}
     hosts["node-3"] = {"discovery_self": {"msg": "No space left"}}
-    message = run_decision("chain", hosts, ansible_run_tags=["config"])["msg"]
+    message = run_decision("describe_chain", hosts, ansible_run_tags=["config"])["msg"]
     assert "node-2: was unreachable: no route; node-3: No space left" in message
     hosts["node-3"] = {"discovery_self": {"msg": "Missing sudo password"}}
     # Preflight has a check result for each of them.
-    assert run_decision("chain", hosts)["state"] == "single"
-    assert "Missing sudo password" in run_decision("chain", hosts, ansible_skip_tags=["preflight"])["msg"]
+    assert run_decision("describe_chain", hosts)["state"] == "single"
+    assert "Missing sudo password" in run_decision("describe_chain", hosts, ansible_skip_tags=["preflight"])["msg"]
 
 
 @pytest.mark.parametrize(
@@ -477,12 +480,12 @@ def test_da_endpoint_is_parsed_from_the_address(
     hosts = discovered_hosts(node_1={**PROFILE, "effective": {"da.address": {"value": address, "origin": "yaml"}}})
     for name in NAMES:
         hosts.setdefault(name, {})["evnode_config_overrides"] = overrides
-    endpoints = run_decision("chain", hosts)["endpoints"]["node-2"]
+    endpoints = run_decision("describe_chain", hosts)["endpoints"]["node-2"]
     assert [(end["address"], end["port"]) for end in endpoints] == found
 
 
 def chain_of(hosts: dict[str, dict[str, t.Any]]) -> dict[str, t.Any]:
-    return {"discovery_chain": run_decision("chain", hosts)}
+    return {"discovery_chain": run_decision("describe_chain", hosts)}
 
 
 def preflight(hosts: dict[str, dict[str, t.Any]]) -> dict[str, t.Any]:
@@ -496,24 +499,14 @@ def preflight_hosts() -> dict[str, dict[str, t.Any]]:
     return {name: {**own, **measured} for name, own in discovered_hosts(node_1=PROFILE, node_2={}, node_3={}).items()}
 
 
-def test_every_result_that_decisions_need_is_registered_by_a_task() -> None:
-    tasks = [path.read_text(encoding="utf-8") for path in (ROOT / "roles").glob("*/tasks/*.yml")]
-    registered = {name for text in tasks for name in re.findall(r"^ *register: (\w+)$", text, re.MULTILINE)}
-    named = {
-        name for given in ARGUMENTS.values() for option in ("needs", "uses") for name in given.get(option, {}).values()
-    }
-    assert named <= registered
-    assert ARGUMENTS.keys() | {"request"} == DECISIONS.keys()
-
-
 @pytest.mark.parametrize("tag", ["restart", "lead", "drill", "verify"])
 def test_cluster_action_on_a_single_sequencer_does_not_suggest_migrating(tag: str) -> None:
     hosts = discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
-    refused = run_decision("chain", hosts, ansible_run_tags=[tag])["msg"]
+    refused = run_decision("describe_chain", hosts, ansible_run_tags=[tag])["msg"]
     assert refused.startswith(f"--tags {tag} needs a cluster, but node-1 runs as a single sequencer. Nothing was")
     assert typed_command() not in refused and "without tags" not in refused
     for tags in (["status"], ["cutover", "verify"], ["status", "verify"]):
-        assert run_decision("chain", hosts, ansible_run_tags=tags)["state"] == "single"
+        assert run_decision("describe_chain", hosts, ansible_run_tags=tags)["state"] == "single"
 
 
 REFUSED = "ssh: connect to host 10.0.0.2 port 22: Connection refused"
@@ -593,7 +586,7 @@ def test_only_ports_opened_for_the_probe_must_be_reachable(preflight_hosts: t.An
 )
 def test_a_plan_lists_the_settings_that_it_has_read(settings: dict[str, t.Any], listed: str) -> None:
     hosts = {name: {**own, **settings} for name, own in discovered_hosts(node_1=PROFILE, node_2={}, node_3={}).items()}
-    assert run_decision("plan", hosts, **chain_of(hosts))["settings"] == f"Your settings: {listed}."
+    assert run_decision("plan_run", hosts, **chain_of(hosts))["settings"] == f"Your settings: {listed}."
 
 
 OTHER = {
@@ -609,17 +602,17 @@ OTHER = {
 @pytest.mark.parametrize("setting", sorted(RULES.keys() - {"evnode_approved_plan"}))
 def test_fingerprint_covers_every_setting_that_changes_a_run(setting: str) -> None:
     hosts = discovered_hosts(node_1={**PROFILE, "unit": "chain", "block_time_s": 1.0}, node_2={}, node_3={})
-    first = run_decision("plan", hosts, **chain_of(hosts))["fingerprint"]
+    first = run_decision("plan_run", hosts, **chain_of(hosts))["fingerprint"]
     other = {"evnode_seed": "copy", "evnode_seed_from": "node-2"}.get(setting)
     other = other or OTHER[specs()[setting]["type"]](specs()[setting].get("default"))
     changed = {name: {**variables, setting: other} for name, variables in hosts.items()}
-    changed_value = run_decision("plan", changed, **chain_of(changed))["fingerprint"]
+    changed_value = run_decision("plan_run", changed, **chain_of(changed))["fingerprint"]
     own_facts = setting in ("evnode_address", "evnode_node_id")  # the members' names and addresses are in it too
     own_facts |= setting == "evnode_client_proxy"  # only if it is on, so that older approvals stay valid
     assert (changed_value != first) is (bool(RULES[setting].planned) or own_facts)
     if changed_value != first:
         refused = {name: {**variables, "evnode_approved_plan": first} for name, variables in changed.items()}
-        for about in ("plan", "approval"):
+        for about in ("plan_run", "check_start"):
             assert "Nothing was changed" in run_decision(about, refused, **chain_of(refused))["msg"]
 
 
@@ -636,7 +629,7 @@ def test_plan_counts_the_data_of_a_copied_client(
     preflight_hosts["node-1"]["discovery_self"] = {"sequencer": {**PROFILE, "execution": execution}}
     chosen = {"evnode_seed": "copy", "evnode_execution_service": unit}
     hosts = {name: {**own, **chosen} for name, own in preflight_hosts.items()}
-    run_decision("plan", hosts, **chain_of(hosts))
+    run_decision("plan_run", hosts, **chain_of(hosts))
     assert options[0]["checkpoint_bytes"] == bytes_to_copy
     assert options[0]["client_bytes"] == (60 if unit else None)
 
@@ -645,7 +638,7 @@ def test_every_setting_has_rules() -> None:
     assert sorted(RULES) == sorted(specs())
 
 
-@pytest.mark.parametrize("about", ["plan", "approval"])
+@pytest.mark.parametrize("about", ["plan_run", "check_start"])
 def test_there_is_no_plan_for_a_unit_without_a_node(about: str) -> None:
     problem = {"id": "unit_missing", "found": "systemd knows no unit evnode.service", "remedy": ""}
     hosts = discovered_hosts(node_1={**PROFILE, "mode": "absent", "problems": [problem]}, node_2={}, node_3={})
@@ -680,13 +673,15 @@ def verified(height: int, *, earlier: int | None = 5, receipt: t.Any = None, **m
 def test_verify_checks_continuity_and_reports_the_producer() -> None:
     hosts = {name: verified(6) for name in NAMES}
     hosts["node-1"] = verified(6, leader=True, receipt={"n": 5, "hash": "h5"})
-    found = run_decision("verify", hosts)
+    found = run_decision("verify_cluster", hosts)
     assert found["passed"] is True, found["table"]
     assert found["producing"].startswith("The cluster is producing blocks: node-1 is the leader")
     hosts["node-1"] = verified(6, leader=True, receipt={"n": 5, "hash": "x5"})
-    assert run_decision("verify", hosts)["passed"] is False
+    assert run_decision("verify_cluster", hosts)["passed"] is False
     hosts["node-3"] = {"verification_status": {"unreachable": True, "msg": "gone"}}
-    silent = [verdict for verdict in run_decision("verify", hosts)["verdicts"] if verdict["id"] == "member-silent"]
+    silent = [
+        verdict for verdict in run_decision("verify_cluster", hosts)["verdicts"] if verdict["id"] == "member-silent"
+    ]
     assert [(verdict["member"], verdict["found"]) for verdict in silent] == [("node-3", "gone")]
 
 
@@ -698,7 +693,7 @@ def test_verify_checks_continuity_and_reports_the_producer() -> None:
 def test_verify_fails_if_the_leader_produces_no_block(interval_s: float, earlier: int | None, passes: bool) -> None:
     """All members agree on the last block, which was produced a minute ago."""
     hosts = {name: verified(6, earlier=earlier, leader=name == "node-2", read_at=60.0) for name in NAMES}
-    found = run_decision("verify", hosts, discovery_chain={"sequencer": {"longest_interval_s": interval_s}})
+    found = run_decision("verify_cluster", hosts, discovery_chain={"sequencer": {"longest_interval_s": interval_s}})
     assert found["passed"] is passes, found["table"]
     stalled = [verdict["member"] for verdict in found["verdicts"] if verdict["id"] == "no-block"]
     assert stalled == ([] if passes else ["node-2"])
@@ -708,7 +703,7 @@ def test_summary_for_later_jobs_includes_the_downtime() -> None:
     hosts = {name: verified(6, leader=name == "node-1") for name in NAMES}
     handover = {"short": "Downtime: 2.0 s after block 5."}
     for outcome in ({}, {"raft_bootstrap_outcome": handover}):
-        found = run_decision("verify", hosts, **outcome)
+        found = run_decision("verify_cluster", hosts, **outcome)
         summary = " ".join([found["producing"], *([handover["short"]] if outcome else [])])
         assert found["ansible_stats"]["data"]["evnode_summary"] == summary
 
@@ -716,7 +711,9 @@ def test_summary_for_later_jobs_includes_the_downtime() -> None:
 def test_summary_for_later_jobs_escapes_control_characters() -> None:
     receipt = {"outcome": "aborted", "reason": "no way\x1b[2K\udce9"}
     hosts = {"node-1": {"raft_bootstrap_handover": {"receipt": receipt}}}
-    reported = run_decision("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"]["data"]
+    reported = run_decision("cutover_outcome", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"][
+        "data"
+    ]
     assert reported["evnode_summary"] == r"Aborted before the commit: no way\x1b[2K\xe9."
 
 
@@ -725,7 +722,9 @@ def test_membership_change_reports_both_downtimes() -> None:
     receipt = {"outcome": "committed", "healthy": True, "n": 405, "hash": "aa", "block_time_ns": times}
     hosts = {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name in NAMES}
     rollback = {"pause_s": 17.7, "short": "Downtime: 17.7 s after block 389."}
-    decision = run_decision("cutover", hosts, discovery_chain={"cluster": {"quorum": 2}}, rollback_outcome=rollback)
+    decision = run_decision(
+        "cutover_outcome", hosts, discovery_chain={"cluster": {"quorum": 2}}, rollback_outcome=rollback
+    )
     both = "Downtime: 17.7 s after block 389. Downtime: 2.5 s after block 405."
     assert decision["short"] == decision["ansible_stats"]["data"]["evnode_summary"] == both
 
@@ -735,11 +734,13 @@ def test_rollback_is_refused_if_an_unreachable_member_may_be_ahead() -> None:
     chain = chain_of(hosts)
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(6), "receipt": {}}
-    assert run_decision("rollback", hosts, **chain)["floor"] == 6
+    assert run_decision("check_rollback", hosts, **chain)["floor"] == 6
     hosts["node-3"]["rollback_status"] = {"unreachable": True, "msg": "gone"}
-    assert re.fullmatch(r"Cannot roll back\..* Nothing was changed\.", run_decision("rollback", hosts, **chain)["msg"])
+    assert re.fullmatch(
+        r"Cannot roll back\..* Nothing was changed\.", run_decision("check_rollback", hosts, **chain)["msg"]
+    )
     # A cluster that this same run created has produced nothing that could be lost.
-    assert run_decision("rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
+    assert run_decision("check_rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
 
 
 def test_host_info_records_the_controllers_time() -> None:

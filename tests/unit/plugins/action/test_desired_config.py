@@ -350,7 +350,7 @@ def test_a_rollback_lists_what_it_cannot_carry_over() -> None:
     edit(cluster, "m1", b"attempts: 30", b"attempts: 55")
     cluster.read()
     assert sources.rollback_settings(cluster.inventory())["da.auth_token"] == "flag-old"
-    heading, flags, token, attempts, variable = cluster.decide("rollback_config").splitlines()
+    heading, flags, token, attempts, variable = cluster.decide("check_rollback_config").splitlines()
     assert heading == "WARNING: These settings change when m1 becomes the single sequencer:"
     assert "application flags: --kv=1 -> --kv-endpoint 10.0.0.1:9090" in flags
     assert "da.auth_token: <hidden> -> <hidden>. The flag in chain.service overrides evnode.yaml" in token
@@ -390,7 +390,7 @@ def test_a_damaged_record_is_repaired_from_another_member_and_refused_if_there_i
         host.files[RECORD] = intact[:40]
     with pytest.raises(HaError, match="on m1, m2, m3 is damaged"):
         cluster.plan()
-    assert cluster.decide("rollback_config").startswith("WARNING: The rollback may revert settings")
+    assert cluster.decide("check_rollback_config").startswith("WARNING: The rollback may revert settings")
 
 
 def released(commit: str) -> Cluster:

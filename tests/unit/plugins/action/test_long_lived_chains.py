@@ -28,11 +28,11 @@ def pruned_hosts(**settings: str) -> dict[str, t.Any]:
     ("settings", "seed"), [({}, "copy"), ({"evnode_seed": "auto"}, "copy"), ({"evnode_seed": "follow"}, "follow")]
 )
 def test_a_pruned_sequencer_is_copied_unless_the_inventory_forbids_it(settings: dict[str, str], seed: str) -> None:
-    assert run_decision("chain", pruned_hosts(**settings))["seed"] == seed
+    assert run_decision("describe_chain", pruned_hosts(**settings))["seed"] == seed
 
 
 def test_prepare_does_not_suggest_following_a_pruned_sequencer() -> None:
-    message = run_decision("chain", pruned_hosts(), ansible_run_tags=["prepare"])["msg"]
+    message = run_decision("describe_chain", pruned_hosts(), ansible_run_tags=["prepare"])["msg"]
     assert "the copy is required" in message and "evnode_seed: follow" not in message
 
 

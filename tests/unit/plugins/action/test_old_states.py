@@ -18,7 +18,7 @@ LOST = {**PROFILE, "mode": "lost", "cluster": 1}
 
 def chain_of(*profiles: dict[str, t.Any], **variables: t.Any) -> dict[str, t.Any]:
     return run_decision(
-        "chain", discovered_hosts(node_1=profiles[0], node_2=profiles[1], node_3=profiles[2]), **variables
+        "describe_chain", discovered_hosts(node_1=profiles[0], node_2=profiles[1], node_3=profiles[2]), **variables
     )
 
 
@@ -35,7 +35,7 @@ def refusal(about: str, chain: dict[str, t.Any], **registered: t.Any) -> str:
         pytest.param({**RAFT, "cluster": 1}, id="snapshot-of-an-earlier-cluster"),
     ],
 )
-@pytest.mark.parametrize("about", ["approval", "rollback"])
+@pytest.mark.parametrize("about", ["check_start", "check_rollback"])
 def test_host_with_stale_state_is_reported_and_nothing_is_done(sequencer: dict[str, t.Any], about: str) -> None:
     newer = {**RAFT, "cluster": sequencer["cluster"] + 1}
     chain = chain_of(sequencer, newer, newer)
@@ -73,7 +73,7 @@ def test_member_with_lost_files_is_not_a_single_sequencer(profiles: tuple[dict[s
     lost = [name for name, profile in zip(NAMES, profiles, strict=True) if profile is LOST]
     assert (chain["state"], chain["hosts_without_config"], chain["cluster"]["number"]) == ("committed", lost, 1)
     assert (chain["taken_out"], chain["membership_differences"]) == ({}, [])
-    message = refusal("rollback", chain, rollback_status={"status": {}})
+    message = refusal("check_rollback", chain, rollback_status={"status": {}})
     assert f"missing on {', '.join(lost)}." in message and "To restore it, run ansible-playbook" in message
 
 
@@ -103,7 +103,10 @@ def outage(found: dict[str, t.Any] = RAFT, tag: str = "all", **reports: dict[str
             "raft_bootstrap_outage": result,
         }
     return run_decision(
-        "outage", hosts, ansible_run_tags=[tag], discovery_chain={"joining": [], "unread": {"off": "no answer"}}
+        "recover_from_outage",
+        hosts,
+        ansible_run_tags=[tag],
+        discovery_chain={"joining": [], "unread": {"off": "no answer"}},
     )
 
 

@@ -19,7 +19,9 @@ def test_a_rollback_knows_the_peer_id_of_an_unreachable_member() -> None:
 
 
 def test_an_automatic_rollback_knows_the_peer_id_of_an_unreachable_member() -> None:
-    result = decide("chain", cluster(3, "node-3"), ansible_run_tags=["cutover"], discovery_chain={"run": "a-run"})
+    result = decide(
+        "describe_chain", cluster(3, "node-3"), ansible_run_tags=["cutover"], discovery_chain={"run": "a-run"}
+    )
     assert result["peer_ids"]["node-3"] == "id-of-node-3"
 
 
@@ -47,7 +49,7 @@ def test_a_rollback_keeps_the_settings_if_every_record_is_damaged(sequencer: str
         host.files[RECORD] = b"{"
     migrated.read()
     migrated.shared["ansible_run_tags"] = ["rollback"]
-    migrated.decide("rollback_config")
+    migrated.decide("check_rollback_config")
     migrated.write(sequencer, "final", ["single", "follower"])
     values = migrated.hosts[sequencer].snapshot("single").values()
     assert (values["da.auth_token"], values["node.aggregator"]) == ("token-new", "true")

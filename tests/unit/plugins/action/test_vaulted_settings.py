@@ -94,8 +94,8 @@ def play(directory: Path, tasks: list[dict[str, t.Any]], *arguments: str, **of_n
     return done.stdout + done.stderr + reports
 
 
-def decide(about: str) -> dict[str, t.Any]:
-    return {"evnode.sequencer_ha.decide": {"about": about}, "run_once": True, "register": f"discovery_{about}"}
+def decide(about: str, register: str = "discovery_chain") -> dict[str, t.Any]:
+    return {"evnode.sequencer_ha.decide": {"about": about}, "run_once": True, "register": register}
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="files get the owners of a member")
@@ -113,10 +113,11 @@ def test_vaulted_settings_work_everywhere_and_are_never_shown(tmp_path: Path) ->
         "discovery_chain.endpoints['node-1'][0].port == 7980",
     ]
     tasks = [
-        decide("chain"),
+        decide("describe_chain"),
         {"ansible.builtin.assert": {"that": arrived, "quiet": True}},
-        decide("preflight"),
-        decide("plan"),
+        {"ansible.builtin.set_fact": {"preflight_host": {}, "preflight_rtt": {}}},
+        decide("preflight", "discovery_preflight"),
+        decide("plan_run", "discovery_plan"),
         {"ansible.builtin.debug": {"msg": ["{{ discovery_preflight.table }}", "{{ discovery_plan.text }}"]}},
         {"evnode.sequencer_ha.member_config": member_config},
     ]
@@ -142,6 +143,6 @@ def test_vaulted_settings_work_everywhere_and_are_never_shown(tmp_path: Path) ->
     ids=["different", "of another type"],
 )
 def test_rejected_vaulted_value_is_not_in_the_message(tmp_path: Path, setting: dict[str, t.Any], message: str) -> None:
-    shown = play(tmp_path, [decide("chain")], "-vvv", **setting)
+    shown = play(tmp_path, [decide("describe_chain")], "-vvv", **setting)
     assert message in " ".join(shown.replace("\\", "").split())
     assert "S3CR3T" not in shown

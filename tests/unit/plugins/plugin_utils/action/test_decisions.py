@@ -18,7 +18,7 @@ from tests.unit.plugins.typed_facts import complete_variables
 
 def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> Run:
     """An inventory with these results of preflight, in which only the execution client's unit is set."""
-    results = {name: {"host_facts": {"host": host} if host else None} for name, host in (hosts or {}).items()}
+    results = {name: {"preflight_host": {"host": host} if host else None} for name, host in (hosts or {}).items()}
     variables = {
         "groups": {"evnode_members": ["node-1", *results]},
         "hostvars": {"node-1": {"evnode_execution_service": "reth"}, **results},

@@ -64,7 +64,7 @@ def single(**more: t.Any) -> dict[str, Result]:
 
 def closing(results: dict[str, Result], tag: str = "status", settings: t.Any = None, **variables: t.Any) -> Result:
     hosts = {name: {"verification_health": result, **(settings or {})} for name, result in results.items()}
-    return run_decision("health", hosts, ansible_run_tags=[tag], **variables)
+    return run_decision("summarize_run", hosts, ansible_run_tags=[tag], **variables)
 
 
 def findings(result: Result) -> list[tuple[str, str | None]]:
@@ -345,8 +345,8 @@ def test_run_that_ends_an_outage_reports_it() -> None:
         for name, result in results.items()
     }
     chain = {"run": "R", "state": "committed", "lacks_quorum": True, "sequencer": {}, "before": []}
-    assert "resumed" not in run_decision("health", hosts, discovery_chain=chain)["lines"][-1]
-    result = run_decision("health", hosts, discovery_chain=chain, raft_bootstrap_recovery={"start": ["node-2"]})
+    assert "resumed" not in run_decision("summarize_run", hosts, discovery_chain=chain)["lines"][-1]
+    result = run_decision("summarize_run", hosts, discovery_chain=chain, raft_bootstrap_recovery={"start": ["node-2"]})
     assert result["lines"][0] == "WARNING: node-3 could not be queried: No route to host."
     assert result["lines"][-1].startswith("Health: degraded. Block production has resumed. node-1 is producing blocks")
 

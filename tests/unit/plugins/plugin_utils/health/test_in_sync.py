@@ -17,13 +17,15 @@ def cluster(**third):
 
 
 def verify(results):
-    verdicts = run_decision("verify", {name: {"verification_status": results[name]} for name in NAMES})["verdicts"]
+    verdicts = run_decision("verify_cluster", {name: {"verification_status": results[name]} for name in NAMES})[
+        "verdicts"
+    ]
     return [(verdict["id"], verdict["member"]) for verdict in verdicts if verdict["severity"] == "block"]
 
 
 def gate(results):
     hosts = {name: {"verification_reference": cluster()[name], "verification_current": results[name]} for name in NAMES}
-    return run_decision("spare_member", hosts, discovery_chain=CHAIN)
+    return run_decision("require_spare_member", hosts, discovery_chain=CHAIN)
 
 
 @pytest.mark.parametrize(

@@ -22,7 +22,12 @@ def chosen(
         status = {"raft": True, "raft_index": 30, "height": 10, "leader": name == leader}
         read = {"status": {"raft": None} if name in down else status}
         profile = {"restart": "its binary was replaced" if name in pending else ""}
-        return {"reference": read, "current": read, "discovery_self": {"sequencer": profile}, **settings}
+        return {
+            "verification_reference": read,
+            "verification_current": read,
+            "discovery_self": {"sequencer": profile},
+            **settings,
+        }
 
     facts = {
         "state": "cluster",

@@ -23,7 +23,7 @@ def test_each_member_is_probed_at_its_own_da_node() -> None:
         node_1={**PROFILE, "effective": {"da.address": {"value": "wss://shared/key", "origin": "yaml"}}}
     )
     hosts["node-2"] = {"evnode_config_overrides": {"da.address": "http://own:26658"}}
-    endpoints = run_decision("chain", hosts)["endpoints"]
+    endpoints = run_decision("describe_chain", hosts)["endpoints"]
     assert [(endpoints[name][0]["address"], endpoints[name][0]["port"]) for name in NAMES[:2]] == [
         ("shared", 443),
         ("own", 26658),
@@ -40,7 +40,7 @@ def test_each_member_is_probed_at_its_own_da_node() -> None:
     ],
 )
 def test_a_restart_is_refused_only_if_it_would_break_a_working_token(reading: t.Any, is_refused: bool) -> None:
-    result = run_decision("da_access", {"node-2": {"verification_da_access": reading}})
+    result = run_decision("require_da_access", {"node-2": {"verification_da_access": reading}})
     assert ("[da-token-rejected]" in result.get("msg", "")) is is_refused is bool(result.get("failed"))
 
 
@@ -54,14 +54,16 @@ def test_a_restart_is_refused_only_if_it_would_break_a_working_token(reading: t.
     ],
 )
 def test_a_rollback_only_warns(reading: t.Any, warning: str | None) -> None:
-    result = run_decision("da_rollback", {"node-1": {"rollback_da": reading}}, **CHAIN)
+    result = run_decision("rollback_warnings", {"node-1": {"rollback_da": reading}}, **CHAIN)
     assert not result.get("failed")
     assert [warning and warning in line for line in result["lines"]] == ([True] if warning else [])
 
 
 def before_drill(results: dict[str, t.Any], overrides: t.Any = None) -> dict[str, t.Any]:
     settings = {"evnode_config_overrides": overrides or {}}
-    return run_decision("da_drill", {name: {"drill_da_status": results[name], **settings} for name in NAMES}, **CHAIN)
+    return run_decision(
+        "check_da_before_drill", {name: {"drill_da_status": results[name], **settings} for name in NAMES}, **CHAIN
+    )
 
 
 def test_a_drill_does_not_elect_a_member_that_could_not_publish() -> None:
@@ -81,6 +83,6 @@ def test_a_drill_does_not_claim_publishing_that_it_cannot_wait_for() -> None:
 def test_a_drill_fails_if_the_new_leader_does_not_publish(is_done: bool) -> None:
     hosts: dict[str, t.Any] = {name: {"drill_submission": {"skipped": True}} for name in NAMES}
     hosts["node-2"] = {"drill_submission": {"submission": {"done": is_done, "height": 90, "submitted": 70}}}
-    result = run_decision("da_published", hosts, drill_kind="killed", drill_da={"timeout_s": 60})
+    result = run_decision("require_da_published", hosts, drill_kind="killed", drill_da={"timeout_s": 60})
     failure = "within 60 s after the leader was killed (node-2 has submitted up to block 70 of 90)"
     assert (failure in result.get("msg", "")) is not is_done

@@ -20,7 +20,7 @@ def inspect(third, **settings):
             "addresses": {other: [name] for other in others}, "accepted": {other: [other] for other in others},
         }  # fmt: skip
         hosts[name] = {"plan_member": {**result, **third} if name == "node-3" else result, **settings}
-    return run_decision("inspection", hosts)
+    return run_decision("evaluate_inspection", hosts)
 
 
 @pytest.mark.parametrize(

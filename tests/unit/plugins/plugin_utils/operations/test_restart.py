@@ -41,7 +41,7 @@ def decide(about: str, hosts: Hosts, **variables: t.Any) -> dict[str, t.Any]:
 
 
 def chain(hosts: Hosts, tag: str) -> dict[str, t.Any]:
-    return decide("chain", hosts, ansible_run_tags=[tag])
+    return decide("describe_chain", hosts, ansible_run_tags=[tag])
 
 
 @pytest.mark.parametrize("tag", ["backup", "lead", "restart"])
@@ -69,7 +69,7 @@ def test_verify_excuses_only_members_that_the_restart_worked_without(down: list[
     hosts = cluster(5, restart_scope={"down": down})
     for name in ("node-1", "node-2", "node-3"):
         hosts[name]["verification_status"] = {"status": {"height": 9, "raft": True, "read_at": 9}}
-    verdicts = decide("verify", hosts)["verdicts"]
+    verdicts = decide("verify_cluster", hosts)["verdicts"]
     assert [check["member"] for check in verdicts if check["id"] == "member-silent"] == silent
 
 
@@ -116,7 +116,7 @@ class Restart:
     def order(self, **reasons: str) -> dict[str, t.Any]:
         for name, reason in reasons.items():
             self.hosts[name.replace("_", "-")]["restart_examined"]["restart_reason"] = reason
-        self.variables["restart_ordered"] = decide("restart_steps", self.hosts, **self.variables)
+        self.variables["restart_ordered"] = decide("restart_order", self.hosts, **self.variables)
         return t.cast("dict[str, t.Any]", self.variables["restart_ordered"])
 
     def report(self, seconds_by_height: dict[int, float]) -> list[str]:
@@ -124,7 +124,7 @@ class Restart:
         for name in self.variables["restart_ordered"]["order"]:
             self.hosts[name]["restart_joined"] = self.hosts[name]["restart_examined"]
             self.hosts[name]["restart_after"] = {"status": {"headers": headers}}
-        return list(decide("restarted", self.hosts, **self.variables)["lines"])
+        return list(decide("restart_report", self.hosts, **self.variables)["lines"])
 
 
 def test_a_run_with_nothing_to_apply_visits_no_member() -> None:
@@ -217,7 +217,7 @@ def test_each_restart_needs_a_quorum_of_the_others(lagging: list[str], down: lis
     hosts = {name: {} if name in lagging else read_twice() for name in members(5)["evnode_members"]}
     facts = {"joining": [], "cluster": {"quorum": 3}, "down": down}
     result = decide(
-        "peers_in_sync", hosts, discovery_chain=facts, restart_member="node-2", restart_scope={"down": down}
+        "require_peers_in_sync", hosts, discovery_chain=facts, restart_member="node-2", restart_scope={"down": down}
     )
     assert error in result["msg"] if error else result["in_sync"] == ["node-1", "node-3", "node-4"]
 
@@ -225,7 +225,10 @@ def test_each_restart_needs_a_quorum_of_the_others(lagging: list[str], down: lis
 def test_an_unreadable_member_may_be_the_leader() -> None:
     hosts = {name: {"evnode_leader": "node-2", **read_twice()} for name in members(4)["evnode_members"]}
     facts = {"joining": [], "cluster": {"quorum": 3}, "down": ["node-5"]}
-    assert "could not be queried (node-5)" in decide("lead", {**hosts, "node-5": {}}, discovery_chain=facts)["msg"]
+    assert (
+        "could not be queried (node-5)"
+        in decide("check_leadership_transfer", {**hosts, "node-5": {}}, discovery_chain=facts)["msg"]
+    )
 
 
 @pytest.mark.parametrize("member", ["node-1", "node-3"])
@@ -246,7 +249,7 @@ def rebuild(
 ) -> dict[str, t.Any]:
     """Decide about rebuilding node-3. ``failed``: the id of a failed check, and its member."""
     hosts = {
-        name: {**variables, **read_twice(leader=name == leader, head_hash="ab"), "rebuild_blocks": {"status": {}}}
+        name: {**variables, **read_twice(leader=name == leader, head_hash="ab"), "verification_status": {"status": {}}}
         for name, variables in cluster(3).items()
     }
     hosts["node-2"].update(node_2)
@@ -267,7 +270,7 @@ def test_a_member_that_does_not_respond_can_be_rebuilt() -> None:
 
 
 def test_an_unreadable_block_is_no_fork() -> None:
-    pruned = {"rebuild_blocks": {"status": {"reasons": {"headers.8": "not found"}}}}
+    pruned = {"verification_status": {"status": {"reasons": {"headers.8": "not found"}}}}
     assert rebuild(pruned, failed=("seam", "node-2"))["height"] == 400
 
 
@@ -282,7 +285,10 @@ def test_an_unreadable_block_is_no_fork() -> None:
         ({"failed": ("raft-off", "node-3")}, "during an unresolved fork"),
         ({"sequencer": {"execution": {"eth_url": "x"}}}, "-e evnode_seed=copy"),
         ({"seed": "copy", "seed_from": "node-3"}, "Cannot copy the block store from node-3"),
-        ({"seed": "copy", "node_2": {"rebuild_blocks": {"status": {"history": {"forks": [{}]}}}}}, "no orphaned block"),
+        (
+            {"seed": "copy", "node_2": {"verification_status": {"status": {"history": {"forks": [{}]}}}}},
+            "no orphaned block",
+        ),
     ],
 )
 def test_a_rebuild_is_refused_while_the_data_may_be_needed(arguments: dict[str, t.Any], error: str) -> None:

@@ -37,11 +37,11 @@ def test_the_broken_member_is_reverted_first_and_an_untouched_one_not_at_all():
     for name in ("node-2", "node-3"):
         restart.hosts[name]["node_config_written"] = {"modes": ["raft"]}
     restart.hosts["node-3"]["restart_joined"] = {"failed": True, "msg": "node-3 exits"}
-    revert = decide("revert", restart.hosts, **restart.variables)
+    revert = decide("plan_revert", restart.hosts, **restart.variables)
     assert revert["order"] == ["node-3", "node-2"]
 
     restart.hosts["node-3"]["restart_restored"] = {"failed": True, "msg": "it still exits"}
-    assert decide("reverted", restart.hosts, restart_revert=revert, **restart.variables)["msg"].splitlines() == [
+    assert decide("report_revert", restart.hosts, restart_revert=revert, **restart.variables)["msg"].splitlines() == [
         "node-3 exits.",
         "Check these changes in the inventory: log.level: info -> x.",
         "node-3 has its previous settings again, but that did not help: it still exits.",

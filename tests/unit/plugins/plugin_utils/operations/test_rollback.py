@@ -46,9 +46,9 @@ def test_rollback_is_refused_while_the_da_node_hangs() -> None:
     chain = chain_of(hosts)
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": "the DA node hangs"}
-    assert run_decision("rollback", hosts, **chain)["msg"] == "the DA node hangs"
+    assert run_decision("check_rollback", hosts, **chain)["msg"] == "the DA node hangs"
     trusting = {name: {**host, "evnode_rollback_trust": "node-1"} for name, host in hosts.items()}
-    assert run_decision("rollback", trusting, **chain)["floor"] == 20
+    assert run_decision("check_rollback", trusting, **chain)["floor"] == 20
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_lagging_host_catches_up_first_if_the_cluster_is_producing(own: int, lea
     chain = chain_of(hosts)
     for name, height, leader in zip(NAMES, (own, 20, 20), (False, leads, False), strict=True):
         hosts[name]["rollback_status"] = {"status": {**status(height), "leader": leader}, "receipt": {}}
-    decision = run_decision("rollback", hosts, **chain)
+    decision = run_decision("check_rollback", hosts, **chain)
     assert (decision.get("floor"), decision.get("behind")) == (20, is_behind), decision
 
 
@@ -72,7 +72,7 @@ def test_host_without_blocks_counts_as_lagging() -> None:
             "status": {**status(6), "height": height, "leader": height == 6},
             "receipt": {},
         }
-    decision = run_decision("rollback", hosts, **chain)
+    decision = run_decision("check_rollback", hosts, **chain)
     assert (decision.get("floor"), decision.get("behind")) == (6, True), decision
 
 
@@ -82,7 +82,7 @@ def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
     chain = chain_of(hosts)
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": "the DA node hangs"}
-    decision = run_decision("rollback", hosts, raft_bootstrap_outcome={"height": 20}, **chain)
+    decision = run_decision("check_rollback", hosts, raft_bootstrap_outcome={"height": 20}, **chain)
     assert (decision.get("floor"), decision.get("behind")) == (20, False), decision
 
 
@@ -120,7 +120,7 @@ def check(
     if last_block:
         hosts["node-1"]["rollback_status"] = {**readings[0], "receipt": {"n": last_block, "hash": f"h{last_block}"}}
     facts = {"state": "cluster", "raft_members": names, **(chain or {})}
-    decision = run_decision("rollback", hosts, groups=groups, discovery_chain=facts, **variables)
+    decision = run_decision("check_rollback", hosts, groups=groups, discovery_chain=facts, **variables)
     return {"refused": decision["msg"]} if decision.get("failed") else {key: decision[key] for key in ACCEPTED}
 
 

@@ -32,25 +32,25 @@ def decide(about, leader, frozen=(), down=(), **chain):
     ],
 )
 def test_leadership_moves_only_if_that_is_safe_and_helps(leader, frozen, down, transfers):
-    result = decide("rollback_lead", leader, frozen, down)
+    result = decide("plan_transfer_before_rollback", leader, frozen, down)
     assert (result.get("msg"), result.get("successor")) == (None, "node-1" if transfers else None)
 
 
 def test_the_host_is_restarted_only_if_it_lags():
-    result = decide("rollback_repair", "node-1", frozen=["node-1", "node-2"])
+    result = decide("plan_repair_before_rollback", "node-1", frozen=["node-1", "node-2"])
     assert (result["start_height"], result["successor"]) == (77, "node-3")
-    assert not decide("rollback_repair", "node-2", frozen=["node-2"]).keys() & {"start_height", "msg"}
+    assert not decide("plan_repair_before_rollback", "node-2", frozen=["node-2"]).keys() & {"start_height", "msg"}
 
 
 @pytest.mark.parametrize(
     ("state", "cause"), [({"down": ["node-3"]}, "Not in sync: node-3"), ({"membership_differences": ["x"]}, "pending")]
 )
 def test_no_repair_in_an_incomplete_cluster(state, cause):
-    message = decide("rollback_repair", "node-2", frozen=["node-1"], **state)["msg"]
+    message = decide("plan_repair_before_rollback", "node-2", frozen=["node-1"], **state)["msg"]
     assert cause in message and "omit evnode_repair_da" in message
 
 
 def test_the_rollback_starts_only_after_a_successful_repair():
-    assert decide("rollback_repaired", "node-1", frozen=["node-2"])["leader"] == "node-1"
-    assert "still behind" in decide("rollback_repaired", "node-1", frozen=["node-1"])["msg"]
-    assert "did not become the leader" in decide("rollback_repaired", "node-2")["msg"]
+    assert decide("require_repaired", "node-1", frozen=["node-2"])["leader"] == "node-1"
+    assert "still behind" in decide("require_repaired", "node-1", frozen=["node-1"])["msg"]
+    assert "did not become the leader" in decide("require_repaired", "node-2")["msg"]

@@ -24,7 +24,7 @@ HOSTS = discovered_hosts(node_1={**PROFILE, "unit": "chain"}, node_2={}, node_3=
 
 
 def test_a_migration_prints_only_the_headline_and_keeps_the_rest_for_the_report() -> None:
-    plan = run_decision("plan", HOSTS, **chain_of(HOSTS))
+    plan = run_decision("plan_run", HOSTS, **chain_of(HOSTS))
     assert plan["shown"] == [HEADLINE]
     text = " ".join(" ".join(plan["text"]).split())
     assert all(sentence in text for sentence in (HEADLINE, *plan["steps"], *plan["failures"]))
@@ -36,19 +36,19 @@ def test_a_migration_prints_only_the_headline_and_keeps_the_rest_for_the_report(
     ids=["tag", "playbook", "check mode"],
 )
 def test_a_plan_begins_with_the_downtime_and_ends_with_the_next_command(run: dict[str, t.Any]) -> None:
-    plan = run_decision("plan", HOSTS, **chain_of(HOSTS), **run)
+    plan = run_decision("plan_run", HOSTS, **chain_of(HOSTS), **run)
     assert plan["shown"][: len(plan["text"])] == plan["text"]
     assert (plan["shown"][0], plan["shown"][-1]) == (HEADLINE, f"  {typed_command()}")
 
 
 def test_the_printed_fingerprint_and_that_of_the_report_approve_the_same_plan() -> None:
-    plan = run_decision("plan", HOSTS, **chain_of(HOSTS), ansible_run_tags=["plan"])
+    plan = run_decision("plan_run", HOSTS, **chain_of(HOSTS), ansible_run_tags=["plan"])
     (printed,) = [line.partition("=")[2] for line in plan["shown"] if "evnode_approved_plan=" in line]
     for fingerprint in (printed, plan["fingerprint"]):
         hosts = {name: {**variables, "evnode_approved_plan": fingerprint} for name, variables in HOSTS.items()}
-        assert run_decision("plan", hosts, **chain_of(hosts))["approved"] is True
+        assert run_decision("plan_run", hosts, **chain_of(hosts))["approved"] is True
         hosts = {name: {**variables, "evnode_raft_port": 6001} for name, variables in hosts.items()}
-        assert "differs from the approved one in: choices." in run_decision("plan", hosts, **chain_of(hosts))["msg"]
+        assert "differs from the approved one in: choices." in run_decision("plan_run", hosts, **chain_of(hosts))["msg"]
 
 
 def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:
@@ -62,7 +62,7 @@ def test_five_members_with_long_names_fit_100_columns(tmp_path: Path) -> None:
     profile = {**PROFILE, "unit": "rollup-mainnet-sequencer", "membership": {}, "node": {"leads": None}}
     profile |= {"active_state": "active", "enabled": True, "handed_over": False, "binary": "/usr/local/bin/evnode"}
     facts = {"discovery_self": {"sequencer": complete(Profile, profile)}}
-    chain = {"about": "chain", "needs": {"host": "discovery_self"}}
+    chain = {"about": "describe_chain"}
     tasks = [
         {"ansible.builtin.set_fact": facts, "when": "inventory_hostname in groups.evnode_sequencer"},
         {"evnode.sequencer_ha.decide": chain, "run_once": True, "register": "discovery_chain"},
