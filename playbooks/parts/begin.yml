@@ -11,7 +11,7 @@
       register: discovery_request
     - name: Declare the tags of the on-demand actions # its plays are imported by the last lines of migrate.yml
       ansible.builtin.meta: noop
-      tags: [status, adopt, backup, restore, lead, restart, rebuild, rotate, drill, rollback, remove, maintenance, resume]
+      tags: ["{{ lookup('evnode.sequencer_ha.run_value', 'actions') }}"]
 
 # A separate play, because even a skipped task costs the controller a process for every host.
 - name: Gather the facts that settings refer to

@@ -1,25 +1,6 @@
 ---
 - name: Stop a member for maintenance
-  hosts: evnode_members
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  become: true
-  tasks:
-    - name: "Skip: this member is down, and the others have a quorum"
-      ansible.builtin.meta: end_host
-      when: inventory_hostname in discovery_chain.down
-    - name: Acquire the run lock
-      ansible.builtin.include_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: lock
-    - name: Stop the member
-      ansible.builtin.include_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: maintenance
-        stage_left: Fix the error above and run the same command again.
-    - name: Release the run lock
-      ansible.builtin.import_role:
-        name: evnode.sequencer_ha.lock
-        tasks_from: release.yml
+  ansible.builtin.import_playbook: action.yml
+  vars:
+    action_title: Stop a member for maintenance
+    action_role: maintenance

@@ -16,10 +16,10 @@ from .._operations import rotation
 from .._operations.revert import rollout_error
 from .._plan.copy_stop import plan_seed_stop
 from .._preflight import probed_ports
+from .._run.actions import ACTIONS
 from .._run.chain import MemberFacts
 from .._run.maintenance import in_maintenance
 from .._run.registered import Result
-from .._run.request import ACTIONS
 from .._run.run import Run
 
 
@@ -89,6 +89,7 @@ def height_before_restart(run: Run) -> int:
 
 VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "action": requested_action,
+    "actions": lambda _run: list(ACTIONS),
     "block_timeout_s": block_timeout_s,
     "in_maintenance": in_maintenance,
     "rollout_error": rollout_error,

@@ -16,13 +16,11 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._health.in_sync import REPLACE_HINT
+from .._run.actions import Absence, select_actions
 from .._run.chain import ChainFacts
 from .._run.maintenance import in_maintenance, refusal
 from .._run.members import Host, quorum
 from .._run.run import Run
-
-_CLUSTER_ACTIONS = frozenset({"drill", "lead", "maintenance", "rebuild", "restart", "rotate"})
-_WORK_WITH_MEMBERS_DOWN = frozenset({"backup", "lead", "maintenance", "restart"})
 
 
 def tolerated_members(
@@ -33,7 +31,8 @@ def tolerated_members(
     Raises HaError if restarting one more member would leave no quorum.
     """
     size = _cluster_size(hosts)
-    if not unread or not size or not stages or not stages <= _WORK_WITH_MEMBERS_DOWN:
+    tolerant = select_actions(stages, lambda action: action.unreachable is Absence.IF_SPARE)
+    if not unread or not size or not stages or stages != tolerant:
         return []
     reasons = "; ".join(f"{name}: {reason.rstrip('.')}" for name, reason in unread.items())
     if size - len(unread) <= quorum(size):
@@ -58,7 +57,7 @@ def require_membership(
     Such a run would count a smaller quorum, and write Raft peers that are not the cluster's. ``missing``: node ids of
     members that the inventory lacks. ``differences``: sentences about all differences, empty if there is none.
     """
-    action = min(stages & _CLUSTER_ACTIONS, default=None)
+    action = min(select_actions(stages, lambda action: action.needs_membership), default=None)
     if action is None or not differences:
         return
     remedy = f"To change the members to those of the inventory, run {run.commands['migrate']}"
@@ -125,12 +124,12 @@ def check_maintenance(run: Run, stages: AbstractSet[str], chain: ChainFacts) -> 
         return
     chain["starting"] = [name for name in chain["starting"] if name not in names]
     chain["outage"] = chain["outage"] or bool(chain["starting"]) or chain["lacks_quorum"]
-    if stages <= _WORK_WITH_MEMBERS_DOWN - {"maintenance"}:
+    if stages == select_actions(stages, lambda action: action.in_maintenance is Absence.IF_SPARE):
         chain["down"] = sorted({*chain["down"], *names})
         size, available = len(run.names), len(run.names) - len(chain["down"])
         if available <= quorum(size):
             raise refusal(run, describe_quorum(size, available))
     is_rollback = "rollback" in stages and not run.settings.get("evnode_rollback_trust")
     is_rebuilt = "rebuild" in stages and run.settings.get("evnode_rebuild") in names
-    if is_rollback or is_rebuilt or stages & {"drill", "rotate"}:
+    if is_rollback or is_rebuilt or select_actions(stages, lambda action: action.in_maintenance is Absence.REFUSED):
         raise refusal(run, "This run needs that member.")

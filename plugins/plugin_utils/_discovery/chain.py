@@ -22,6 +22,7 @@ from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
 from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
 from .._run import members as _members
+from .._run.actions import Absence, select_actions
 from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, Cluster, Endpoint, OutdatedSequencer
 from .._run.connection_errors import is_sudo_error
@@ -312,7 +313,8 @@ def _refuse_unread_members(
 ) -> None:
     # Preflight has a result for each such member, and status and rollback work without it. If the chain is read again
     # within a run, the run continues with the members that could be read.
-    if run.chain or stages & {"preflight", "status", "rollback", "resume"}:
+    unchecked = select_actions(stages, lambda action: action.unreachable is Absence.UNCHECKED)
+    if run.chain or "preflight" in stages or unchecked:
         return
     if unread:
         reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
@@ -327,9 +329,9 @@ def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: str) -> N
     """Refuse an action that needs a cluster if there is none. The message must not suggest a migration as the fix."""
     if state != "single" or run.chain:
         return
-    actions = stages & {"backup", "lead", "restart", "drill", "rebuild", "maintenance"}
+    actions = select_actions(stages, lambda action: action.needs_cluster)
     if not actions and stages <= {"verify", "finalize"} and not run.variable("ansible_check_mode"):
-        actions = stages
+        actions = set(stages)
     if actions:
         raise HaError(
             f"--tags {sorted(actions)[-1]} needs a cluster, but {run.sequencer} runs as a single sequencer. "

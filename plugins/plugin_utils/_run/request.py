@@ -24,6 +24,7 @@ from ansible.utils.vars import load_extra_vars
 from ansible.vars.manager import VariableManager
 
 from ...module_utils._system.errors import HaError
+from .actions import ACTIONS
 from .rules import RULES
 from .run import Run
 from .specs import PASSED_ON, SettingError, describe_unknown_setting, specs
@@ -32,11 +33,6 @@ from .vault import Verbatim
 PREPARE = frozenset({"preflight", "plan", "provision", "secrets", "peer_ids", "sync"})
 """The stages that the tag ``prepare`` stands for."""
 STAGES = PREPARE | {"config", "clients", "cutover", "verify", "finalize"}
-ACTIONS = (
-    "status", "adopt", "backup", "restore", "lead", "restart", "rebuild", "rotate", "drill", "rollback", "remove",
-    "maintenance", "resume",
-)  # fmt: skip
-"""Actions that run only if requested by tag, one per run."""
 _TAGS = STAGES | {*ACTIONS, "prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
 # Molecule passes these to --skip-tags in every run.

@@ -1,4 +1,9 @@
 ---
+- name: Compare the members' secrets
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.secrets
+    tasks_from: compare.yml
+
 - name: Check that a rolling restart is safe
   ansible.builtin.import_tasks:
     file: check.yml

@@ -74,4 +74,5 @@ def synced_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str,
     return {name: {"discovery_chain": chain, **settings} for name in names}, {
         "node_status_info": readings,
         "member": {"changed": True},
+        "secret_rotation": {},
     }

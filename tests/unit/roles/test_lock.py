@@ -102,5 +102,5 @@ def test_every_action_that_acquires_the_lock_releases_it_on_success() -> None:
     """Only the stages of a migration are followed by end.yml."""
     parts = {path.stem: path.read_text(encoding="utf-8") for path in (CHECKOUT / "playbooks" / "parts").glob("*.yml")}
     locking = [name for name, text in parts.items() if "stage_role: lock" in text and name != "stages"]
-    assert "restart" in locking
+    assert "action" in locking
     assert [name for name in locking if "tasks_from: release.yml" not in parts[name]] == []

@@ -33,7 +33,7 @@ def test_no_member_restarts_while_the_da_node_hangs(tmp_path: Path, action: str)
     answers["node_status_info"]["node-1"]["hanging"] = "the DA node hangs"
     run = run_with_stubs(tmp_path, [role(action)], hosts, answers, code=2)
     assert "the DA node hangs" in run.shown
-    assert {call.module for call in run.calls} == {"node_status_info"}
+    assert {call.module for call in run.calls if call.arguments.get("state") != "read"} == {"node_status_info"}
 
 
 @pytest.mark.parametrize(("setting", "restarted"), [([], []), (["node-3"], ["node-3"])])

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.actions import ACTIONS, Action
 from tests.unit.plugins.action.test_decide import PROFILE, discovered_hosts
 from tests.unit.plugins.plugin_utils.operations.test_restart import UNREACHABLE, Hosts, cluster, decide, with_profile
 
@@ -76,3 +77,12 @@ def verdict(tags: str, hosts: Hosts) -> str:
 def test_verdicts_are_the_recorded_ones(tags: str) -> None:
     found = {state: verdict(tags, hosts) for state, hosts in STATES.items()}
     assert found == dict(zip(COLUMNS, VERDICTS[tags], strict=True))
+
+
+def test_every_action_has_recorded_verdicts() -> None:
+    assert {tags.partition(",")[0] for tags in VERDICTS} == ACTIONS.keys()
+
+
+def test_a_new_action_is_strict_by_default(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(ACTIONS, "new", Action())
+    assert [verdict("new", hosts) for hosts in STATES.values()] == VERDICTS["drill"]

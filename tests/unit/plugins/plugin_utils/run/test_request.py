@@ -192,10 +192,11 @@ def test_every_stage_of_the_migration_has_a_known_tag() -> None:
     assert set().union(*(own for own in tags.values() if "prepare" in own)) == _request.PREPARE | {"prepare"}
 
 
-def test_every_action_has_a_declared_tag_and_its_plays() -> None:
+def test_every_action_has_a_declared_tag_and_its_plays(tmp_path: Path) -> None:
     parts = CHECKOUT / "playbooks" / "parts"
-    tasks = yaml.safe_load((parts / "begin.yml").read_text())[0]["tasks"]
-    assert {tag for task in tasks for tag in task.get("tags", [])} == set(_request.ACTIONS)
+    (tmp_path / "hosts").write_text("")
+    shown = playbook.run(tmp_path, str(parts / "begin.yml"), "--list-tags").stdout
+    assert f"TASK TAGS: [{', '.join(sorted(_request.ACTIONS))}]" in shown
     assert [action for action in _request.ACTIONS if not (parts / f"{action}.yml").exists()] == []
 
 

@@ -1,0 +1,60 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The actions that run only if requested by tag, one per run, and what each requires of the chain."""
+
+from __future__ import annotations
+
+import enum
+import typing as t
+from collections.abc import Mapping
+from collections.abc import Set as AbstractSet
+
+
+class Absence(enum.Enum):
+    """How discovery treats an action while a member is unavailable."""
+
+    REFUSED = enum.auto()
+    IF_SPARE = enum.auto()
+    """The member counts as down, provided that the quorum can spare one more."""
+    UNCHECKED = enum.auto()
+    """The action does not need the member, or has a check of its own."""
+
+
+class Action(t.NamedTuple):
+    """The defaults are the strictest, so that an omission cannot skip a check.
+
+    ``needs_cluster``: refuse a single sequencer. ``needs_membership``: refuse an inventory that differs from the Raft
+    membership. ``unreachable`` and ``in_maintenance``: what applies if a member is in that state.
+    """
+
+    needs_cluster: bool = True
+    needs_membership: bool = True
+    unreachable: Absence = Absence.REFUSED
+    in_maintenance: Absence = Absence.REFUSED
+
+
+_WITHOUT_CLUSTER = Action(needs_cluster=False, needs_membership=False, in_maintenance=Absence.UNCHECKED)
+_IN_ANY_STATE = _WITHOUT_CLUSTER._replace(unreachable=Absence.UNCHECKED)
+
+ACTIONS: Mapping[str, Action] = {
+    "status": _IN_ANY_STATE,
+    "adopt": _WITHOUT_CLUSTER,
+    "backup": Action(needs_membership=False, unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
+    "restore": _WITHOUT_CLUSTER,
+    "lead": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
+    "restart": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
+    "rebuild": Action(in_maintenance=Absence.UNCHECKED),
+    "rotate": Action(needs_cluster=False),
+    "drill": Action(),
+    "rollback": _IN_ANY_STATE,
+    "remove": _WITHOUT_CLUSTER,
+    "maintenance": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.UNCHECKED),
+    "resume": _IN_ANY_STATE,
+}
+
+
+def select_actions(tags: AbstractSet[str], condition: t.Callable[[Action], bool]) -> set[str]:
+    """Return those of the tags that are actions and meet the condition."""
+    return {tag for tag in tags if tag in ACTIONS and condition(ACTIONS[tag])}
