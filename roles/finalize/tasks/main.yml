@@ -20,7 +20,6 @@
 - name: Apply the changes in the inventory to one follower at a time
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.restart
-    tasks_from: followers.yml
   vars:
     restart_only_followers: true
   when: finalize_changed | length > 0 and discovery_chain.state == 'cluster' and not ansible_check_mode

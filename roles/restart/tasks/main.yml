@@ -1,12 +1,40 @@
 ---
+# The rolling restart. With restart_only_followers, a run without tags uses it to apply changes to the followers.
 - name: Compare the members' secrets
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.secrets
     tasks_from: compare.yml
+  when: restart_is_requested
 
-- name: Check that a rolling restart is safe
-  ansible.builtin.import_tasks:
-    file: check.yml
+- name: Check that every reachable host runs as a member
+  ansible.builtin.assert:
+    that:
+      - discovery_chain.state == 'cluster'
+    fail_msg: >-
+      A rolling restart needs a cluster in which every reachable host runs as a member, but the chain's state is '{{
+      discovery_chain.state }}'. Restarting a member now could stop block production. Run the playbook without tags
+      first, then try again. Nothing was changed.
+    quiet: true
+  run_once: true
+
+- name: Query the DA node
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: da_node.yml
+
+- name: Find the leader
+  evnode.sequencer_ha.node_status_info:
+    unit: "{{ evnode_unit }}"
+    da: true
+    details: "{{ evnode_repair_da }}"
+  timeout: 300
+  register: restart_before
+
+- name: Check that a quorum remains during each restart
+  evnode.sequencer_ha.decide:
+    about: restart_scope
+  run_once: true
+  register: restart_scope
 
 - name: Check that the controller is not a member
   ansible.builtin.assert:
@@ -17,53 +45,108 @@
       run. Run the playbook from a host outside the cluster. Nothing was changed.
     quiet: true
   run_once: true
-  when: evnode_reboot | bool
+  when: restart_reboots
 
 - name: Check the new binary
   ansible.builtin.include_tasks:
     file: program.yml
-  when: evnode_program | length > 0
+  when: restart_is_requested and evnode_program | length > 0
 
 - name: Measure the current RTT
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: measure_rtt.yml
-  when: restart_scope.down | length == 0
+  when: restart_is_requested and restart_scope.down | length == 0
 
 - name: Check the configuration in the inventory
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: prepare.yml
+  when: restart_is_requested
 
-- name: Preview each member's configuration changes
-  ansible.builtin.import_tasks:
-    file: predict.yml
+- name: Compare the member's files with the inventory
+  evnode.sequencer_ha.member_config:
+    cluster: "{{ evnode_cluster }}"
+    peer_ids: "{{ evnode_peer_ids }}"
+    round_trip_ms: "{{ evnode_max_rtt_ms }}"
+    stage: final
+    modes: [raft]
+  check_mode: true
+  diff: "{{ ansible_check_mode and ansible_diff_mode }}"
+  changed_when: ansible_check_mode and restart_preview.files | default([]) | selectattr('changed') | length > 0
+  register: restart_preview
+  no_log: "{{ evnode_secure_logging and not ansible_diff_mode }}" # the module masks the diff itself
 
 - name: Write the execution clients' peers
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.clients
     tasks_from: peers.yml
-  when: "'peers' in evnode_client_parts"
+  when: restart_is_requested and 'peers' in evnode_client_parts
 
-- name: Restart the members
-  ansible.builtin.import_tasks:
-    file: rolling.yml
+- name: Check whether the member needs a restart
+  evnode.sequencer_ha.member:
+    state: restart_checked
+    restart_reason: "{{ restart_predicted or restart_forced }}"
+    program: "{{ restart_copy }}"
+    program_sha256: "{{ restart_wanted_sha256 }}"
+    client: "{{ evnode_execution_client | default(omit, true) }}"
+  timeout: 300
+  register: restart_examined
+
+- name: Determine the order of the restarts
+  evnode.sequencer_ha.decide:
+    about: restart_order
+  run_once: true
+  register: restart_ordered
+
+- name: Show the steps
+  ansible.builtin.debug:
+    msg: "{{ restart_ordered.steps }}"
+  vars:
+    stage_progress: true
+  run_once: true
+  when: ansible_check_mode or restart_ordered.order | length > 0
+
+- name: Write the configuration of members that need no restart or have no quorum
+  ansible.builtin.include_tasks:
+    file: write.yml
+  when: inventory_hostname in restart_ordered.written_first and not ansible_check_mode
+
+- name: Test the new settings by making an updated follower the leader
+  ansible.builtin.include_tasks:
+    file: prove.yml
+  vars:
+    restart_member: "{{ restart_ordered.canary }}"
+  when: restart_ordered.canary not in restart_ordered.order + [none] and not ansible_check_mode
+
+- name: Restart the members one at a time
+  ansible.builtin.include_tasks:
+    file: step.yml
+  loop: "{{ [] if ansible_check_mode else restart_ordered.order }}"
+  loop_control:
+    loop_var: restart_member
+    extended: true
+
+- name: Revert the changed members after a failure
+  ansible.builtin.include_tasks:
+    file: revert.yml
+  when: restart_error | length > 0
 
 # A member that this run has not restarted may still be the leader, with a long lease.
 - name: Apply the final Raft timeouts after all nodes have restarted
   ansible.builtin.include_tasks:
     file: timeouts.yml
   when:
-    - restart_preview.long_timeouts and not ansible_check_mode
+    - restart_is_requested and restart_preview.long_timeouts and not ansible_check_mode
     - restart_scope.selected | length == groups['evnode_members'] | length
 
 - name: Update the client proxy
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.clients
     tasks_from: main.yml
-  when: "'proxy' in evnode_client_parts"
+  when: restart_is_requested and 'proxy' in evnode_client_parts
 
 - name: Report the restarts
   ansible.builtin.include_tasks:
     file: report.yml
-  when: not ansible_check_mode
+  when: restart_is_requested and not ansible_check_mode

@@ -31,7 +31,7 @@
       ansible.builtin.include_tasks:
         file: write.yml
       vars:
-        node_config_previous: true
+        restart_previous: true
       when: inventory_hostname in restart_revert.order
 
     - name: Restart the reverted members one at a time

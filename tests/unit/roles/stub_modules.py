@@ -31,6 +31,7 @@ class ActionModule(ActionBase):
             calls.write(json.dumps([module, host, self._task.args]) + "\\n")
         with open(f"{{FOLDER}}/answers") as answers:
             told = json.load(answers)[module]
+        told = told.get(f"state={{self._task.args.get('state')}}", told)
         return told.get(host, told)
 """
 
@@ -61,7 +62,7 @@ def run_with_stubs(
     *arguments: str,
     code: int = 0,
 ) -> StubbedRun:
-    """Run tasks. ``answers`` has the result of each stubbed module, optionally by host."""
+    """Run tasks. ``answers`` has the result of each stubbed module, optionally by ``state=<state>`` and by host."""
     collection = directory / "collections" / "ansible_collections" / "evnode" / "sequencer_ha"
     if not collection.exists():
         (collection / "plugins" / "action").mkdir(parents=True)

@@ -5,7 +5,9 @@
 from __future__ import annotations
 
 import base64
+import json
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -13,15 +15,21 @@ from .runs import role, synced_members
 from .stub_modules import run_with_stubs
 
 
+def rollout(**settings: Any) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Return hosts and module results for a whole rolling restart with the leader node-2."""
+    hosts, answers = synced_members(leader="node-2", discovery_run_key="a-key", **settings)
+    material = {"base": "", "arguments": base64.b64encode(b'["start"]').decode()}
+    hosts["node-1"]["discovery_self"] = {"material": material}
+    answers.update(rtt_info={"rtt": []}, da_info={}, member_config={"long_timeouts": False})
+    return hosts, answers
+
+
 @pytest.mark.parametrize("boots", [True, False])
 def test_the_host_of_the_controller_is_not_booted(tmp_path: Path, boots: bool) -> None:
     """The run would end with it, while the chain counts on its next steps."""
-    hosts, answers = synced_members(leader="node-2", evnode_reboot=boots)
+    hosts, answers = rollout(evnode_reboot=boots)
     for name, host in hosts.items():
         host["lock_taken"] = {"runs_controller": name == "node-3"}
-    answers.update(rtt_info={"rtt": []}, member_config={"long_timeouts": False})
-    material = {"base": "", "arguments": base64.b64encode(b'["start"]').decode()}
-    hosts["node-1"]["discovery_self"] = {**hosts["node-1"].get("discovery_self", {}), "material": material}
     run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "--check", code=2 if boots else 0)
     assert ("running on the member node-3" in " ".join(run.shown.split())) is boots
 
@@ -40,11 +48,10 @@ def test_no_member_restarts_while_the_da_node_hangs(tmp_path: Path, action: str)
 def test_only_members_that_need_a_restart_are_waited_for(
     tmp_path: Path, setting: list[str], restarted: list[str]
 ) -> None:
-    hosts, answers = synced_members(leader="node-2", evnode_restart=setting)
+    hosts, answers = rollout(evnode_restart=setting)
     reasons = {name: {"restart_reason": "it was requested" if name in restarted else ""} for name in hosts}
     answers.update(member=reasons)
-    tasks = [role("restart", name) for name in ("check", "rolling", "report")]
-    run = run_with_stubs(tmp_path, tasks, hosts, answers)
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers)
     assert [call.host for call in run.of("member", "restart_checked") if call.arguments["restart_reason"]] == restarted
     assert [call.host for call in run.of("member", "joined") if call.arguments["restart_reason"]] == restarted
     assert len(run.of("member", "joined")) == len(restarted)
@@ -62,3 +69,17 @@ def test_only_followers_restart_for_shorter_timeouts(tmp_path: Path) -> None:
     assert sorted(call.host for call in run.of("member", "joined")) == ["node-1", "node-3"]
     assert run.calls[-1].module == "member_config" and run.calls[-1].host == "node-2", "the leader's file comes last"
     assert "Restarted node-3: it got its final Raft timeouts." in run.shown
+
+
+def test_a_canary_that_cannot_lead_is_reverted_and_ends_the_rollout(tmp_path: Path) -> None:
+    hosts, answers = rollout()
+    answers["member_config"].update(restart_reason="a setting changed", modes=["raft"])
+    failure = {"failed": True, "msg": "node-1 produced no block"}
+    answers["member"] = {"restart_reason": "a setting changed", "state=leading": failure}
+    # As an extra variable, it replaces the comparison with files that these hosts do not have.
+    checked = {"node_config_checked": {"lines": [], "states": {name: {"changes": ["a: 1 -> 2"]} for name in hosts}}}
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "-e", json.dumps(checked), code=2)
+    assert [call.host for call in run.of("member", "joined")] == ["node-1", "node-1"]
+    writes = [(call.host, call.arguments["previous"]) for call in run.calls if "previous" in call.arguments]
+    assert writes == [("node-1", False), ("node-1", True)]
+    assert "node-1 runs with its previous settings again." in run.shown
