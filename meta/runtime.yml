@@ -21,6 +21,7 @@ action_groups:
     - node_status_info
     - outage_info
     - peer_id_info
+    - probe_ports
     - restore
     - rtt_info
     - run_lock

@@ -116,7 +116,7 @@ def test_a_migration_and_status_need_few_module_calls(
     calls = migration.outcome.module_calls()
     # Both followers restart once. On a busy machine, one may also have missed the cutover, and is started for that.
     late_starts = max(calls.count("Start the member and wait for the sync") - 2, 0)
-    assert 0 < len(calls) - late_starts <= 66
+    assert 0 < len(calls) - late_starts <= 80
     note(f"module calls of the migration: {len(calls)}")
 
 
@@ -349,7 +349,7 @@ def test_rollback_keeps_every_block(
     transfer_calls = 0 if history.leaders(lab) == ["node-1"] else 2 * HOSTS + 1  # two readings each, and the transfer
     outcome = controller.run("rollback", "--tags", "rollback", "-vvv")
     assert outcome.code == 0, outcome.errors()
-    assert 0 < len(outcome.module_calls()) <= 24 + transfer_calls
+    assert 0 < len(outcome.module_calls()) <= 27 + transfer_calls
     assert "The single sequencer is producing blocks on node-1." in outcome.text
     assert history.single_problems(lab, blocks, cluster=True) == []
     downtime = history.max_block_gap_s(lab, lab.hosts[0], tip)

@@ -33,11 +33,10 @@
         - name: Run the rollback
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.rollback
-        - name: Release the run lock on members that were not cleaned up
+        - name: Release the run lock
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.lock
             tasks_from: release.yml
-          when: rollback_left.changes is not defined
         - name: Report the result of the rollback
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.rollback

@@ -14,7 +14,6 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._member.member import profile_of
 from ..module_utils._node.da_client import DaSettings
-from ..module_utils._system.errors import HaError
 from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config.sources import desired_settings, desired_variables, rollback_settings
@@ -33,12 +32,7 @@ class ActionModule(ActionBase):
         name, arguments = str(variables["inventory_hostname"]), dict(self._task.args)
         with secrets_hidden(run):
             if mode := arguments.get("mode"):
-                try:
-                    arguments = {**_probe_arguments(run, name, mode), **arguments}
-                except HaError:
-                    if arguments.get("close_probe_ports"):
-                        call(self, "da_info", {"close_probe_ports": True}, variables)
-                    raise
+                arguments = {**_probe_arguments(run, name, mode), **arguments}
             arguments.setdefault("rpc_address", _rpc_address(run, name))
             answer = call(self, "da_info", arguments, variables)
         # Not the invocation, which holds the token.

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import base64
-import os
 import typing as t
 
 from ansible.plugins.action import ActionBase
@@ -14,7 +13,6 @@ from ..module_utils._member.member import addresses_of
 from ..module_utils._node.flags import mask_environment
 from ..module_utils._node.host_address import rewrite_for_host
 from ..module_utils._system.errors import HaError
-from ..plugin_utils._action.controller import identity
 from ..plugin_utils._action.remote import execute, member_options, require_no_log, secrets_hidden
 from ..plugin_utils._action.run_values import cluster_rtt_ms, peer_ids
 from ..plugin_utils._config import sources
@@ -37,8 +35,6 @@ class ActionModule(ActionBase):
         else:
             with secrets_hidden(run):
                 options.update(_unit_options(run, state))
-        if self._task.args.get("release_lock"):
-            options["controller"] = identity(os.getppid())
         result.update(execute(self, module_args={**options, **self._task.args}, task_vars=task_vars))
         if result.get("failed") and result.get("msg"):
             result["msg"] = run.settings.hide(result["msg"])  # it may quote the node

@@ -44,10 +44,6 @@ options:
   submission_timeout:
     description: Wait up to this many seconds until the latest block of the node at O(rpc_address) has been submitted.
     type: float
-  close_probe_ports:
-    description: Whether to first close the ports that M(evnode.sequencer_ha.host_info) has opened for preflight.
-    type: bool
-    default: false
 """
 
 EXAMPLES = r"""
@@ -98,11 +94,9 @@ import typing as t
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._facts.da import probe_member, probe_unprivileged, wait_for_submission
-from ..module_utils._facts.port import close
 from ..module_utils._node.da_client import OK, DaSettings
 from ..module_utils._node.da_progress import read_progress
 from ..module_utils._node.rpc import NodeClient, RpcError
-from ..module_utils._system.errors import HaError
 
 _NODE_TIMEOUT_S = 10.0
 
@@ -117,16 +111,12 @@ def main() -> None:
             "start_height": {"type": "int"},
             "rpc_address": {"type": "str"},
             "submission_timeout": {"type": "float"},
-            "close_probe_ports": {"type": "bool", "default": False},
         },
         required_by={"submission_timeout": "rpc_address"},
         supports_check_mode=True,
     )
     params = module.params
     result: dict[str, t.Any] = {}
-    if params["close_probe_ports"] and not module.check_mode:
-        with contextlib.suppress(HaError):  # they are closed after half a minute anyway
-            close()
     if params["submission_timeout"] is not None:
         result["submission"] = wait_for_submission(params["rpc_address"], params["submission_timeout"])
     if params["settings"]:

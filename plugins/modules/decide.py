@@ -15,8 +15,10 @@ description:
   - This module is internal to the collection. It evaluates results that the collection's roles have registered on the
     hosts in the group C(evnode_members), and cannot be used without them.
   - It runs on the controller, once for all hosts, and does not connect to any host.
+  - With O(about=summarize_run), it writes C(evnode_status_file) and the files in C(evnode_monitoring_dir) on the
+    controller, if those are set. They are output of the run, and are not reported as a change.
 extends_documentation_fragment:
-  - evnode.sequencer_ha._attributes.info
+  - evnode.sequencer_ha._attributes
 options:
   about:
     description:

@@ -17,6 +17,7 @@ description:
     directory, the contents of the Raft directory, ports, free disk space and the clock.
   - The controller records its own time before and after the call, so C(clock) in RV(host) gives bounds for the clock
     offset between the host and the controller.
+  - Some tests create temporary symlinks and a network namespace, which are removed before the module returns.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
 options:
@@ -48,20 +49,12 @@ options:
     default: []
   copy_ports:
     description:
-      - TCP ports from which new members will copy this host's block store. They are opened like O(open_ports). V(0)
-        selects an unused port, and C(copy_ports) in RV(host) lists the ports that were used.
+      - TCP ports from which new members will copy this host's block store. V(0) selects an unused port, and
+        C(copy_ports) in RV(host) lists the result.
     type: list
     elements: int
     default: []
     version_added: 1.1.0
-  open_ports:
-    description:
-      - TCP ports to listen on at O(address), for 30 seconds or until C(evnode-probe.service) is stopped. This lets
-        M(evnode.sequencer_ha.rtt_info) on the other members distinguish a firewall from a port without a listener.
-      - Ports that are already in use are skipped. No ports are opened in check mode.
-    type: list
-    elements: int
-    default: []
   client_unit:
     description: The systemd unit of the execution client if its data will be copied, otherwise empty.
     type: str
@@ -106,7 +99,6 @@ import contextlib
 import json
 import platform
 import socket
-import sys
 import time
 import typing as t
 
@@ -114,27 +106,13 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._facts.host import HostQuery, collect
 from ..module_utils._facts.kernel import can_destroy_sockets
-from ..module_utils._facts.port import close, listen
+from ..module_utils._facts.port import find_probe_ports
 from ..module_utils._node.flags import execution_url
 from ..module_utils._node.kms import Key, check_access
 from ..module_utils._node.rpc import NodeClient, RpcError
 from ..module_utils._node.signer import try_signer
 from ..module_utils._system.errors import HaError, python_problem
-from ..module_utils._system.procfs import listening_sockets
 from ..module_utils._system.systemd import isolated_network
-
-_LISTENER_LIFETIME_S = 30.0
-
-
-def _open_free_ports(address: str, ports: list[int]) -> list[int]:
-    """Listen on the free ports and return them. Return none on failure: the address may belong to another host."""
-    in_use = listening_sockets()
-    free = [port for port in ports if port not in in_use]
-    with contextlib.suppress(HaError):
-        if free:
-            listen(address, free, _LISTENER_LIFETIME_S, python=sys.executable)
-        return free
-    return []
 
 
 def _unused_port() -> int:
@@ -178,7 +156,6 @@ def main() -> None:
             "raft_dir": {"type": "path"},
             "role": {"type": "str", "choices": ["sequencer", "joiner"]},
             "ports": {"type": "list", "elements": "int", "default": []},
-            "open_ports": {"type": "list", "elements": "int", "default": []},
             "copy_ports": {"type": "list", "elements": "int", "default": []},
             "client_unit": {"type": "str"},
             "signer": {"type": "bool", "default": False},
@@ -191,11 +168,11 @@ def main() -> None:
         module.fail_json(msg=problem, old_python=platform.python_version())
     began = time.time()
     try:
-        # A listener of an earlier run may still be open. A host without systemd has none, and a preflight check reports
-        # that.
-        with contextlib.suppress(HaError):
-            close()
         host, node = collect(_build_query(module.params)), module.params["profile"]
+        # The listener of an interrupted preflight is no conflict.
+        for port in host["listening"].keys() & set(map(str, find_probe_ports())):
+            host["listening"][port] = False
+            host["listeners"].pop(port, None)
         host["kernel"]["socket_destroy"] = can_destroy_sockets()
         if module.params["role"] and host["tools"]["ip"]:
             host["isolation_problem"] = _isolation_problem()
@@ -207,8 +184,6 @@ def main() -> None:
         if (node.get("signer") or {}).get("kms"):
             host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
         host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]
-        ports = list(dict.fromkeys([*module.params["open_ports"], *host["copy_ports"]]))
-        host["opened"] = [] if module.check_mode else _open_free_ports(module.params["address"], ports)
     except HaError as exc:
         module.fail_json(msg=exc.message)
     # Together with the controller's timestamps, these bound the clock skew however long the module took.

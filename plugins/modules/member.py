@@ -196,17 +196,6 @@ options:
     description: With O(state=services_installed), change nothing if the guard is running, and return RV(is_outdated).
     type: bool
     default: false
-  probe_firewall:
-    description: Whether O(state=services_installed) implies V(firewall_read) and V(firewall_probing).
-    type: bool
-    default: false
-  release_lock:
-    description: Whether O(state=cleaned_up) is the run's last change on this host, and releases the run lock.
-    type: bool
-    default: false
-  controller:
-    description: Identifies the holder of the run lock. Set by the action plugin.
-    type: str
 """
 
 EXAMPLES = r"""
@@ -313,9 +302,6 @@ def main() -> None:
             "files": {"type": "str", "no_log": True},
             "run_key": {"type": "str", "no_log": True},
             "keep_running_guard": {"type": "bool", "default": False},
-            "probe_firewall": {"type": "bool", "default": False},
-            "release_lock": {"type": "bool", "default": False},
-            "controller": {"type": "str"},
         },
         supports_check_mode=True,
     )

@@ -16,6 +16,8 @@ description:
     it and since when.
   - A stale lock is taken over automatically. A lock is stale if its run was started on this controller and that process
     has exited, or if the SSH connection that acquired it no longer exists. A reboot of the member clears the lock.
+  - Acquiring the lock also cleans up after an interrupted copy of chain data. Releasing it stops the test connections
+    of the Raft firewall.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:

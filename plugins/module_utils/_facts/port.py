@@ -23,7 +23,7 @@ from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR, MODE_FILES, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import listening_sockets
+from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.systemd import TransientUnit, launch, log_summary, show, stop_and_reset
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
@@ -150,6 +150,15 @@ def listen(
         raise PortError(
             f"Cannot open ports {', '.join(map(str, ports))} at {address} for the connectivity check: {log}"
         )
+
+
+def find_probe_ports(*, run: Runner = _run) -> set[int]:
+    """Return the ports that ``listen`` has open."""
+    try:
+        pid = show(UNIT, ["MainPID"], run=run).get("MainPID") or "0"
+    except HaError:  # a host without systemd
+        return set()
+    return set() if pid == "0" else {sock.port for sock in listening_sockets_of(pid)}
 
 
 def close(*, run: Runner = _run) -> bool:

@@ -80,9 +80,6 @@ class Member(t.NamedTuple):
     files: str | None = None
     run_key: str | None = None
     keep_running_guard: bool = False
-    probe_firewall: bool = False
-    release_lock: bool = False
-    controller: str | None = None
     config_dir: TrustedPath = paths.CONFIG_DIR
     state_dir: TrustedPath = paths.STATE_DIR
     run_dir: TrustedPath = paths.RUNTIME_DIR

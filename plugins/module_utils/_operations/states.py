@@ -291,9 +291,6 @@ def install_services(member: Member, check: bool) -> StateResult:
     is_kept = member.keep_running_guard and member_services.is_guard_active(member)
     changes = member_services.install(member, check=check or is_kept)
     returned = {"is_outdated": is_kept and bool(changes)}
-    if member.probe_firewall:
-        returned.update(read_firewall(member, check).returned)
-        start_test_connections(member, check)
     return StateResult([] if is_kept else changes, returned=returned)
 
 
@@ -412,8 +409,7 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     """Remove what a former cluster has left on this host."""
     from .._services import member_services
     from .._system.files import remove_files
-    from .._system.lock import release
-    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG, lock_path
+    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
     from .._system.trusted_path import join
     from .leave import leave
 
@@ -426,8 +422,6 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     names = () if member.keep_staged and not remains else (APPLIED_CONFIG, ORIGINAL_CONFIG)
     records = [join(member.state, name) for name in names]
     records = [path for path in records if os.path.exists(path)] if check else remove_files(records)
-    if member.release_lock and not check:
-        release(lock_path(member.unit, member.run_dir), {"run": member.run, "controller": member.controller})
     return done._replace(changes=[*changes, *done.changes, *(f"remove {path}" for path in records)])
 
 

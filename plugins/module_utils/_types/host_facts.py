@@ -106,7 +106,6 @@ class _HostFactsRequired(t.TypedDict):
     memory: Memory
     listening: t.Mapping[str, bool]
     listeners: t.Mapping[str, str]
-    opened: t.Sequence[int]
     copy_ports: t.Sequence[int]
     free_bytes: int | None
     raft_free_bytes: int | None

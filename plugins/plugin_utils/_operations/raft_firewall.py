@@ -29,8 +29,6 @@ class RaftPorts(t.TypedDict):
 
 def raft_ports(run: Run, reading: Result = Result.RAFT_PORTS_READ) -> Verbatim[RaftPorts]:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
-    if any(run.results.parts(Result.NODE_CONFIG_SERVICES, "addresses").values()):
-        reading = Result.NODE_CONFIG_SERVICES
     connecting, accepted, is_member, is_outdated = (
         run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member", "has_outdated_accounts")
     )

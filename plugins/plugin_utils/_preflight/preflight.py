@@ -21,7 +21,7 @@ from .._run.run import Run
 from . import execution, guard, hosts, inventory, joiners, network, own_addresses, producer, quorum_latency, sequencer
 from .client import client_unit, clients
 from .da import check_da
-from .evidence import Evidence, add_restart_downtime, inspected_hosts, inventory_flags, rtt_measurements
+from .evidence import Evidence, add_restart_downtime, inventory_flags, rtt_measurements
 from .inventory import check_overrides
 from .platform import check_labels, check_privileged_ports
 from .secret_storage import check_secret_storage
@@ -218,7 +218,7 @@ def preflight(run: Run) -> Preflight:
 
 def _port_probes(run: Run) -> dict[str, list[PortProbe]]:
     """Return the results of each member's port checks, and whether the probe had opened the port itself."""
-    opened = {name: host["opened"] for name, host in inspected_hosts(run).items()}
+    opened = run.results.parts(Result.PREFLIGHT_LISTENER, "opened")
     return {
         name: [
             {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}

@@ -65,6 +65,4 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: services.yml
-  vars:
-    node_config_probes_firewall: "{{ evnode_close_raft_ports }}"
   when: discovery_chain.state != 'cluster'

@@ -9,4 +9,3 @@ node_config_da_start_height: 0
 node_config_keep_time: false # whether the running node needs no restart for the new files
 # Whether invalid settings fail the run. They must not keep it from starting stopped members.
 node_config_strict: "{{ discovery_chain.starting | length == 0 }}"
-node_config_probes_firewall: false # whether the Raft firewall is installed right after the services

@@ -5,7 +5,6 @@
     state: services_installed
     watch_port: "{{ evnode_http_port }}"
     keep_running_guard: true
-    probe_firewall: "{{ node_config_probes_firewall }}"
   register: node_config_services
 
 # A loop instead of throttle, which would continue with the next member after a failure.

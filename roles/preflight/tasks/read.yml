@@ -9,7 +9,7 @@
   when: evnode_execution_rpc | length > 0 and discovery_chain.joining | length > 0
 
 # Every finding is collected, and none hides another: no task here fails.
-- name: Inspect the host, test the signing key and open the probe ports
+- name: Inspect the host and test the signing key
   evnode.sequencer_ha.host_info:
     address: "{{ evnode_me.address }}"
     unit: "{{ evnode_unit }}"
@@ -19,13 +19,22 @@
     run_key: "{{ discovery_run_key }}"
     arguments: "{{ evnode_live.arguments | default(omit) if preflight_client_has_password else omit }}"
     ports: "{{ preflight_ports.probed }}"
-    open_ports: "{{ preflight_ports.opened }}"
     copy_ports: "{{ preflight_ports.for_copy }}"
     client_unit: "{{ evnode_client_unit if evnode_copies and evnode_execution_rpc | length > 0 else '' }}"
     signer: "{{ evnode_is_sequencer and (evnode_node.signer | default({})).type | default('') == 'file' and evnode_node.passphrase_file is not none }}"
   timeout: 300
   register: preflight_host
   ignore_errors: true # a host that was not read is reported with all other problems
+
+- name: Open the probe ports
+  evnode.sequencer_ha.probe_ports:
+    state: present
+    address: "{{ evnode_me.address }}"
+    ports: "{{ preflight_ports.opened + preflight_host.host.copy_ports }}"
+  timeout: 300
+  register: preflight_listener
+  ignore_errors: true # the ports are then probed without a listener
+  when: preflight_host.host is defined and (preflight_ports.opened + preflight_ports.for_copy) | length > 0
 
 - name: Measure the RTT, and probe the members' ports and the DA node
   evnode.sequencer_ha.rtt_info:
@@ -43,10 +52,16 @@
   register: preflight_rtt
   ignore_errors: true # so are connections that were not measured
 
-- name: Close the probe ports, and test the member's DA token, funds and start height
+- name: Close the probe ports
+  evnode.sequencer_ha.probe_ports:
+    state: absent
+  timeout: 300
+  ignore_errors: true # noqa: ignore-errors they close after 30 s anyway
+  when: preflight_listener.opened | default([]) | length > 0
+
+- name: Test the member's DA token, funds and start height
   evnode.sequencer_ha.da_info:
     mode: raft
-    close_probe_ports: true
   timeout: 300
   register: preflight_da
   ignore_errors: true # it is reported as unchecked

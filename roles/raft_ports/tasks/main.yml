@@ -11,7 +11,6 @@
 - name: Open test connections to the other members' Raft ports
   evnode.sequencer_ha.member:
     state: firewall_probing
-  when: not raft_ports_is_probing
 
 - name: Restrict the Raft port to members
   evnode.sequencer_ha.member:

@@ -3,7 +3,6 @@
   evnode.sequencer_ha.member:
     state: firewall_read
   register: raft_ports_read
-  when: not raft_ports_is_probing
 
 - name: Find missing or outdated Raft firewall rules
   evnode.sequencer_ha.decide:

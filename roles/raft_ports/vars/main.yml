@@ -4,5 +4,3 @@ raft_ports_listening: "{{ lookup('evnode.sequencer_ha.run_value', 'listening_mem
 raft_ports_blocked: >-
   {{ raft_ports_probed.ports | selectattr('peer', 'in', discovery_chain.raft_members) | rejectattr('state', 'eq', 'open')
      | map(attribute='peer') | list }}
-# In a new cluster, the task that installed the services has read the addresses and opened the test connections.
-raft_ports_is_probing: "{{ node_config_services.accepted is defined }}"

@@ -18,6 +18,5 @@
     state: cleaned_up
     cluster: "{{ rollback_cluster }}"
     watch_port: "{{ evnode_http_port }}"
-    release_lock: "{{ 'rollback' in evnode_run_tags }}"
   register: rollback_left
   when: not evnode_is_sequencer or ansible_play_hosts | map('extract', hostvars, 'rollback_awaited') | select('failed') | length == 0

@@ -108,7 +108,6 @@ BY_AN_ACTION = {
     "node_status_info.ask_raft",
     "node_status_info.block_source",
     "node_status_info.heights",
-    "member.controller",
     "member.files",
     "member.run_key",
     "member.name",

@@ -561,7 +561,7 @@ def test_only_ports_opened_for_the_probe_must_be_reachable(preflight_hosts: t.An
     refused = {"peer": "node-2", "address": "10.0.0.2", "port": 5001, "state": "refused", "reason": "refused"}
     preflight_hosts["node-1"]["preflight_rtt"] = {"rtt": [], "ports": [refused]}
     for opened, expected in (([5001], 1), ([], 0)):
-        preflight_hosts["node-2"]["preflight_host"] = {"host": {"opened": opened, "clock": {}}}
+        preflight_hosts["node-2"]["preflight_listener"] = {"opened": opened}
         found = preflight(preflight_hosts)["verdicts"]
         assert len([verdict for verdict in found if verdict["id"] == "port-filtered"]) == expected
 
