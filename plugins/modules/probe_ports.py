@@ -9,7 +9,7 @@ from __future__ import annotations
 DOCUMENTATION = r"""
 module: probe_ports
 short_description: Open or close the TCP ports that preflight tests
-version_added: 1.1.0
+version_added: 1.2.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
   - This module is internal to the collection.
