@@ -73,13 +73,15 @@ def test_only_followers_restart_for_shorter_timeouts(tmp_path: Path) -> None:
 
 def test_a_canary_that_cannot_lead_is_reverted_and_ends_the_rollout(tmp_path: Path) -> None:
     hosts, answers = rollout()
+    answers["sequencer_info"] = {}
     answers["member_config"].update(restart_reason="a setting changed", modes=["raft"])
-    failure = {"failed": True, "msg": "node-1 produced no block"}
+    failure = {"failed": True, "msg": "it produced no block"}
     answers["member"] = {"restart_reason": "a setting changed", "state=leading": failure}
     # As an extra variable, it replaces the comparison with files that these hosts do not have.
     checked = {"node_config_checked": {"lines": [], "states": {name: {"changes": ["a: 1 -> 2"]} for name in hosts}}}
     run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "-e", json.dumps(checked), code=2)
-    assert [call.host for call in run.of("member", "joined")] == ["node-1", "node-1"]
+    (canary,) = (call.host for call in run.of("member", "leading"))
+    assert [call.host for call in run.of("member", "joined")] == [canary, canary]
     writes = [(call.host, call.arguments["previous"]) for call in run.calls if "previous" in call.arguments]
-    assert writes == [("node-1", False), ("node-1", True)]
-    assert "node-1 runs with its previous settings again." in run.shown
+    assert writes == [(canary, False), (canary, True)]
+    assert f"{canary} runs with its previous settings again." in run.shown
