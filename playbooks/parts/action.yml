@@ -1,7 +1,7 @@
 ---
 # The play of an action that holds the run lock from start to end. It runs action_tasks (by default main) of action_role.
 # action_title is the line in the output, and action_left the message after a failure.
-- name: "{{ action_title }}"
+- name: "{{ action_title | default('Run the requested action') }}"
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
