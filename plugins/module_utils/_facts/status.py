@@ -23,10 +23,10 @@ from .._member.history import extend, history_path, read_history
 from .._member.leader_events import read_leader_events
 from .._member.maintenance import read_maintenance
 from .._member.mode import ABSENT, cluster_number, detect, list_member_units
-from .._member.successor import MAX_LAG
 from .._node import version
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.flags import execution_url
+from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
@@ -204,11 +204,12 @@ def collect(
     if is_full:
         reading.read("execution", lambda: _read_execution(query, heights, total, runner))
     client = status["execution"]
+    # The lowest limit of any chain. The controller knows the block time, and decides whether this is a lag.
     if (
         query.health
         and client
         and status["unit_active"]
-        and client["height"] + MAX_LAG < (status["height"] or math.inf)
+        and client["height"] + MAX_LAG_BLOCKS < (status["height"] or math.inf)
     ):
         sleep(_REPLAY_CHECK_S)
         reading.read(

@@ -109,6 +109,7 @@ class Profile(t.TypedDict):
     has_restart_delay: bool
     p2p_peers: t.Sequence[str]
     round_trip_ms: float
+    default_trailing_logs: int
     cluster: int
     handed_over: bool
     restart: str

@@ -35,6 +35,7 @@ from .dependencies import FollowedSettings, followed_settings
 from .desired import Applied, Inputs, single_arguments, single_yaml
 from .member_files import Request, build, has_interim_timeouts
 from .original import Original, has_own_unit
+from .raft_log import default_trailing_logs
 from .snapshot import Snapshot, differing_keys
 from .timings import (
     ELECTION,
@@ -146,6 +147,9 @@ def _request(run: Run, name: str, original: Original, inputs: Inputs, options: O
         leases_ms={} if options.after_restart else _leases_ms(run),
         heartbeat_ms=math.inf if options.after_restart else _heartbeat_ms(run),
         kept_timings=_kept_timings(run, name),
+        default_trailing_logs=default_trailing_logs(
+            run.chain["state"], profile, run.profiles.values(), inputs.overrides
+        ),
         extra_peers=inputs.extra_peers,
         overrides=inputs.overrides,
         vaulted=inputs.vaulted,

@@ -33,7 +33,7 @@ from .._run.chain import MemberFacts
 from . import effective as _effective
 from . import node_yaml as _node_yaml
 from . import timings as _timings
-from .raft_log import RETENTION
+from .raft_log import TRAILING_LOGS, retention
 from .raft_state import RaftState, legacy_comments
 from .snapshot import LISTENERS
 from .unfit import unfit
@@ -91,6 +91,7 @@ class Request:
     heartbeat_ms: float = math.inf
     """The shortest heartbeat timeout with which any node may run."""
     kept_timings: _timings.KeptTimings | None = None
+    default_trailing_logs: int = TRAILING_LOGS
     extra_peers: Sequence[str] = ()
     overrides: Mapping[str, object] = dataclasses.field(default_factory=dict)
     vaulted: Sequence[str] = ()
@@ -329,7 +330,9 @@ class _Builder:
 
     def raft_state(self) -> RaftState:
         max_rtt_ms = float(f"{max(self.request.round_trip_ms, _timings.MIN_RTT_MS):g}")  # as rounded in the comment
-        return RaftState(self.request.stage == "final", max_rtt_ms, self.restart_delay_s() > 0)
+        return RaftState(
+            self.request.stage == "final", max_rtt_ms, self.restart_delay_s() > 0, self.request.default_trailing_logs
+        )
 
     def restart_delay_s(self) -> int:
         """Return how long the node of the first leader stays down, until the others have elected another one.
@@ -403,7 +406,10 @@ class _Builder:
             "raft.heartbeat_timeout": timings["heartbeat_timeout"],
             "raft.leader_lease_timeout": timings["leader_lease_timeout"],
             "raft.election_timeout": timings["election_timeout"],
-            **{key: request.overrides.get(key, value) for key, value in RETENTION.items()},
+            **{
+                key: request.overrides.get(key, value)
+                for key, value in retention(request.default_trailing_logs).items()
+            },
             "p2p.peers": self._serving_joiner(other_members)
             if first and self.me.sequencer
             else self._peers(other_addresses),

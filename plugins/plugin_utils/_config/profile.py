@@ -238,6 +238,7 @@ class Reading:
             "has_restart_delay": state.has_restart_delay,
             "p2p_peers": list(filter(None, self._member_settings.get("p2p.peers", "").split(","))),
             "round_trip_ms": state.max_rtt_ms,
+            "default_trailing_logs": state.default_trailing_logs,
             "cluster": raw["cluster"],
             "handed_over": raw["handed_over"],
             "restart": raw["restart"],

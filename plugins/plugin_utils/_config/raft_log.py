@@ -7,16 +7,21 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from ...module_utils._types.profile import Profile
+from .._run.running_nodes import block_time_of
+from .timings import block_time_in
 
-RETENTION = {"raft.snap_count": 3, "raft.snapshot_threshold": 5000, "raft.trailing_logs": 18000}
-"""Defaults, which evnode_config_overrides may change."""
+TRAILING_LOGS = 18000
+"""100 minutes of 1 s blocks. A member that was away for longer is sent a snapshot."""
 # One entry is the whole block. The other two are barriers.
 _ENTRIES_PER_BLOCK = 3
 # Header, signature and barriers, in half-filled database pages.
 _OVERHEAD_BYTES_PER_BLOCK = 2048
+# Limits of a fast chain's longer log. Blocks may grow later, and the file never shrinks.
+_DISK_BUDGET_BYTES = 1 << 30
+_MAX_FACTOR = 10
 
 
 class RaftLogEstimate(t.NamedTuple):
@@ -24,13 +29,37 @@ class RaftLogEstimate(t.NamedTuple):
     size_bytes: int
 
 
-def estimate_raft_log(profile: Profile | None, overrides: Mapping[str, object] | None) -> RaftLogEstimate:
+def default_trailing_logs(
+    state: str, sequencer: Profile | None, members: Iterable[Profile], overrides: Mapping[str, object] | None
+) -> int:
+    """Return ``raft.trailing_logs`` for an inventory that does not set it.
+
+    A new cluster with faster blocks gets a multiple of ``TRAILING_LOGS``, to cover the same time. An existing cluster
+    keeps its value: the block size varies between runs, and a change restarts every member.
+    """
+    if state not in ("single", "regroup"):
+        return max((member["default_trailing_logs"] for member in members), default=0) or TRAILING_LOGS
+    wanted = min(round(1 / block_time_in(overrides, block_time_of(sequencer))), _MAX_FACTOR)
+    for factor in range(wanted, 1, -1):
+        if estimate_raft_log(sequencer, None, factor * TRAILING_LOGS).size_bytes <= _DISK_BUDGET_BYTES:
+            return factor * TRAILING_LOGS
+    return TRAILING_LOGS
+
+
+def retention(trailing_logs: int) -> dict[str, int]:
+    """Return the defaults, which evnode_config_overrides may change."""
+    return {"raft.snap_count": 3, "raft.snapshot_threshold": 5000, "raft.trailing_logs": trailing_logs}
+
+
+def estimate_raft_log(
+    profile: Profile | None, overrides: Mapping[str, object] | None, trailing_logs: int
+) -> RaftLogEstimate:
     """Return the largest Raft log for blocks of the sequencer's recent size. The file never shrinks."""
     entries = 0
     for key in ("raft.trailing_logs", "raft.snapshot_threshold"):
         # The check of the overrides reports a value that is not a number.
         override = str((overrides or {}).get(key, ""))
-        entries += int(override) if override.isdecimal() else RETENTION[key]
+        entries += int(override) if override.isdecimal() else retention(trailing_logs)[key]
     blocks = entries // _ENTRIES_PER_BLOCK
     block_bytes = (profile["node"]["block_bytes"] if profile else None) or 0
     return RaftLogEstimate(blocks, blocks * (block_bytes + _OVERHEAD_BYTES_PER_BLOCK))

@@ -99,6 +99,15 @@ def timings(rtt_max_ms: float, overrides: Mapping[str, object] | None = None) ->
     return {name: go_duration(values[name]) for name in NAMES}
 
 
+def block_time_in(settings: Mapping[str, object] | None, default_s: float) -> float:
+    """Return the block time in these settings, or ``default_s``. The check of the overrides reports an invalid one."""
+    try:
+        block_time_s = seconds((settings or {}).get("node.block_time"), "node.block_time")
+    except SettingError:
+        return default_s
+    return block_time_s if block_time_s > 0 else default_s
+
+
 def first_poll_ms(send_timeout_ms: float) -> float:
     """Return how long after its election a new leader checks whether it has every block of the old one.
 

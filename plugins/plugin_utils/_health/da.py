@@ -16,6 +16,7 @@ from ...module_utils._types.da import DaProgress, DaReading, DaStatus
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._config.effective import SettingError, seconds
+from .._config.timings import block_time_in
 from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
 from .._run.registered import Result
 from .._run.results import reason_of
@@ -23,7 +24,7 @@ from .._run.run import Run
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
 MIN_SUBMIT_TIMEOUT_S = 60.0
-# For a node that lacks the blocks whose times would give the lag.
+# For a node that lacks the blocks whose times would give the lag. On a fast chain, as many seconds of blocks.
 _MAX_LAG_BLOCKS = 600
 _NORMAL_LAG_S = 15.0
 _APPLY = "in this member's evnode_config_overrides, then run --tags restart"
@@ -115,12 +116,12 @@ def is_submission_stalled(progress: DaProgress, settings: Mapping[str, object]) 
     batch_items = str(settings.get("da.batch_min_items"))
     if timeout_s is None or (batch_items.isdigit() and pending <= int(batch_items)):
         return False
-    return _exceeds(progress["submit_lag_s"], pending, timeout_s)
+    return _exceeds(progress["submit_lag_s"], pending, timeout_s, settings)
 
 
 def is_inclusion_behind(progress: DaProgress, settings: Mapping[str, object]) -> bool:
     timeout_s = 2 * (submit_timeout_s(settings) or MIN_SUBMIT_TIMEOUT_S)
-    return _exceeds(progress["include_lag_s"], progress["submitted"] - progress["included"], timeout_s)
+    return _exceeds(progress["include_lag_s"], progress["submitted"] - progress["included"], timeout_s, settings)
 
 
 def is_frozen(status: DaStatus, settings: Mapping[str, object]) -> bool:
@@ -146,8 +147,10 @@ def repair_start_heights(statuses: Mapping[str, Status]) -> dict[str, int]:
     return {name: da["included_da_height"] or first for name, da in readings.items()}
 
 
-def _exceeds(lag_s: float | None, blocks: int, timeout_s: float) -> bool:
-    return blocks > _MAX_LAG_BLOCKS if lag_s is None else lag_s > timeout_s
+def _exceeds(lag_s: float | None, blocks: int, timeout_s: float, settings: Mapping[str, object]) -> bool:
+    if lag_s is None:
+        return blocks > _MAX_LAG_BLOCKS / min(block_time_in(settings, 1.0), 1.0)
+    return lag_s > timeout_s
 
 
 def describe_inclusion_lag(progress: DaProgress) -> str:

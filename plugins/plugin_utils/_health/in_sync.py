@@ -13,11 +13,12 @@ import re
 import typing as t
 from collections.abc import Collection, Mapping
 
+from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import BLOCK, DEGRADED, OK, Finding, declare_rule
 from .._run.maintenance import resume_command
-from .._run.running_nodes import MAX_LAG, block_age_s, block_times, height_of
+from .._run.running_nodes import block_age_s, block_times, height_of
 
 # A block that was produced this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
@@ -33,6 +34,7 @@ _REMEDIES = (
     ("out of memory|OOM killer", "Give the host or the unit more memory."),
     ("config|flag|malformed|invalid argument", "Make sure that the inventory has a valid value, then run {restart}."),
 )
+_LAG_LIMIT = f"{MAX_LAG_BLOCKS} blocks or {MAX_LAG_S:g} s of blocks, whichever is more"
 NOT_RESPONDING = "does not respond as a Raft member"
 
 MEMBER_SILENT = declare_rule(
@@ -49,7 +51,7 @@ FOLLOWER_LAGS = declare_rule(
     BLOCK,
     OK,
     why="A member that does not catch up must not become the leader.",
-    evidence=f"its height is more than {MAX_LAG} blocks behind the latest block that existed when it was read.",
+    evidence=f"its height, compared with the latest block that existed when it was read. The limit is {_LAG_LIMIT}.",
     remedy="search its journal for 'failed to sync'. Do not let it become the leader until it has caught up",
 )
 
@@ -65,8 +67,8 @@ EXECUTION_BEHIND = declare_rule(
     "execution-behind",
     BLOCK,
     why="The execution client is not importing its node's blocks, or syncs from its own peers.",
-    evidence="the client's latest block, compared with the node's. The limit is one block in preflight, and "
-    f"{MAX_LAG} blocks in `verify`.",
+    evidence="the client's latest block, compared with the node's. The limit is one block in preflight. In `verify` "
+    f"it is {_LAG_LIMIT}.",
     remedy="check the Engine API connection and the JWT secret between the node and its execution client",
 )
 
@@ -106,28 +108,31 @@ class Tip(t.NamedTuple):
 
     raft_index: int
     height: int
+    max_lag: int
+    """How many blocks a node or its execution client may be behind. The Raft log has no such tolerance."""
 
 
-def tip_of(earlier: Collection[Status]) -> Tip:
+def tip_of(earlier: Collection[Status], block_time_s: float) -> Tip:
     """Return the tip from readings that had all finished before the members were read again."""
     return Tip(
-        max((status["raft_index"] or 0 for status in earlier), default=0), max(map(height_of, earlier), default=0)
+        max((status["raft_index"] or 0 for status in earlier), default=0),
+        max(map(height_of, earlier), default=0),
+        max_lag(block_time_s),
     )
 
 
-def tip_before(status: Status, statuses: Mapping[str, Status]) -> Tip:
+def tip_before(status: Status, statuses: Mapping[str, Status], block_time_s: float) -> Tip:
     """Return the tip for one of several members that were read at the same time, in an unknown order."""
-    raft_index, height = tip_of(statuses.values())
+    raft_index, height, tolerated = tip_of(statuses.values(), block_time_s)
     # Its host has asked the other Raft ports first. A member that reaches none of them is cut off.
     if status["reference_index"] is not None:
         raft_index = status["reference_index"]
-    profile = status.get("profile")
-    age_s, block_time_s = block_age_s(status), (profile["block_time_s"] if profile else None) or 1.0
+    age_s = block_age_s(status)
     # A member with a recent block may merely have been read first.
-    if age_s is not None and age_s <= MAX_LAG * block_time_s + _PROPAGATION_S:
+    if age_s is not None and age_s <= tolerated * block_time_s + _PROPAGATION_S:
         read_ns = (status["read_at"] - _PROPAGATION_S) * 1e9
         height = max((int(block) for block, time_ns in block_times(statuses).items() if time_ns <= read_ns), default=0)
-    return Tip(raft_index, height)
+    return Tip(raft_index, height, tolerated)
 
 
 def why_not_in_sync(name: str, status: Status, tip: Tip, commands: Mapping[str, str]) -> Finding | None:
@@ -139,7 +144,7 @@ def why_not_in_sync(name: str, status: Status, tip: Tip, commands: Mapping[str, 
     return (
         _unit_problem(name, status, commands)
         or _node_problem(name, status, tip)
-        or client_problem(name, status, tip.height)
+        or client_problem(name, status, tip.max_lag, tip.height)
     )
 
 
@@ -204,7 +209,7 @@ def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:
     height, index, errors = status["height"], status["raft_index"], status["reasons"]
     check_port = f"Check that the other members reach its Raft port. {CHECK_JOURNAL}"
     client, stored = status["execution"], status["stored_height"] or tip.height
-    if client and stored - client["height"] > MAX_LAG and status.get("is_replaying"):
+    if client and stored - client["height"] > tip.max_lag and status.get("is_replaying"):
         message = f"{name} is replaying blocks to its execution client, which is at {client['height']} of {stored}."
         return _finding("execution-replaying", name, "replaying blocks", message, "Wait, and do not restart it.")
     if height is None and index is not None:
@@ -218,7 +223,7 @@ def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:
         cause = f": {errors['raft_index']}" if "raft_index" in errors else ""
         message = f"{name} does not respond on its Raft port, so it does not count towards the quorum{cause}."
         return _finding(RAFT_SILENT.id, name, NOT_RESPONDING, message, CHECK_JOURNAL)
-    if tip.height - height > MAX_LAG:
+    if tip.height - height > tip.max_lag:
         message = f"{name} is {tip.height - height} blocks behind."
         remedy = f"If it does not catch up: {CHECK_JOURNAL.lower()}"
         return _finding(FOLLOWER_LAGS.id, name, f"height {height} of {tip.height}", message, remedy)
@@ -229,7 +234,7 @@ def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:
     return None
 
 
-def client_problem(name: str, status: Status, tip_height: int = 0) -> Finding | None:
+def client_problem(name: str, status: Status, tolerated_lag: int, tip_height: int = 0) -> Finding | None:
     """Return why the execution client of a responding node could not build the next block; None if it can."""
     client, errors = status["execution"], status["reasons"]
     if status["height"] is None:
@@ -239,7 +244,7 @@ def client_problem(name: str, status: Status, tip_height: int = 0) -> Finding | 
         rule, found, detail = EXECUTION_SILENT, "does not respond", f"does not respond: {errors['execution']}"
     elif client and client["syncing"]:
         rule, found, detail = EXECUTION_BEHIND, "syncs from peers", "is syncing from peers instead of from its node"
-    elif client and height - client["height"] > MAX_LAG:
+    elif client and height - client["height"] > tolerated_lag:
         found = f"at height {client['height']} of {height}"
         rule, detail = EXECUTION_BEHIND, f"is {height - client['height']} blocks behind"
     else:

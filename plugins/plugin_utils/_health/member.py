@@ -8,11 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from ...module_utils._node.lag import max_lag
 from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, NOTICE, Finding
 from .._run.connection_errors import is_sudo_error
 from .._run.results import UnreadableHost
-from .._run.running_nodes import profiles_of
+from .._run.running_nodes import block_time_of, profiles_of
 from .in_sync import (
     CHECK_JOURNAL,
     REPLACE_HINT,
@@ -39,7 +40,9 @@ def member_problem(hosts: Hosts, name: str, commands: Mapping[str, str]) -> Find
     status = hosts.statuses[name]
     if status["mode"] != Mode.ABSENT and _is_in_older_cluster(hosts, name):
         return not_joined(name, commands)
-    return why_not_in_sync(name, status, tip_before(status, hosts.statuses), commands)
+    return why_not_in_sync(
+        name, status, tip_before(status, hosts.statuses, block_time_of(status.get("profile"))), commands
+    )
 
 
 def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migrate: str) -> Iterator[Finding]:
@@ -59,7 +62,7 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
             yield Finding(
                 "full-node-silent", NOTICE, name, f"{name} is a full node, and does not respond.", CHECK_JOURNAL
             )
-        elif problem := client_problem(name, status):
+        elif problem := client_problem(name, status, max_lag(block_time_of(status.get("profile")))):
             yield problem if name == producer else problem._replace(severity=NOTICE)
 
 

@@ -17,7 +17,7 @@ from .._run.members import quorum
 from .._run.registered import Result
 from .._run.results import only_readable
 from .._run.run import Run
-from .._run.running_nodes import block_times
+from .._run.running_nodes import block_time_of, block_times
 from .da import check_da_health, node_settings
 from .in_sync import MEMBER_SILENT
 from .table import full_node_peers, member_rows
@@ -83,6 +83,7 @@ def verify_cluster(run: Run) -> VerifyResult:
         last_hash=last_block.get("hash"),
         window=heights_to_compare(statuses, last_block),
         quorum=quorum(len(run.names)),
+        block_time_s=block_time_of(run.find_sequencer_profile()),
     )
     check_results = sort_by_severity([*verify(chain), *check_stalled_leader(chain, earlier, _longest_interval_s(run))])
     da_settings = node_settings(run, run.find_sequencer_profile())

@@ -12,13 +12,14 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import datetime, timezone
 from itertools import pairwise
 
+from ...module_utils._node.lag import max_lag
 from ...module_utils._node.rpc import bare_hex
 from ...module_utils._types.status import Header, Status
 from .._config.unfit import NAMESPACE_DIFFERS
 from .._findings.finding import ALL, BLOCK, OK, RULES, WARN, Finding, Rule, declare_rule, sort_by_severity
 from .._run.results import UnreadableHost, only_readable
 from .._run.run import TAG_COMMANDS
-from .._run.running_nodes import MAX_LAG, block_age_s, height_of, responding
+from .._run.running_nodes import block_age_s, height_of, responding
 from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, tip_before, why_not_in_sync
 from .strays import check_second_nodes
 
@@ -40,6 +41,7 @@ class Chain(t.NamedTuple):
     last_hash: str | None
     window: Sequence[int]
     quorum: int
+    block_time_s: float
 
 
 def verify(chain: Chain) -> list[Finding]:
@@ -383,13 +385,15 @@ def _check_sync(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check that every member is in sync. ``raft-off`` reports those that run without Raft."""
     results = []
     for member, status in answering.items():
-        finding = why_not_in_sync(member, status, tip_before(status, answering), TAG_COMMANDS)
+        finding = why_not_in_sync(member, status, tip_before(status, answering, chain.block_time_s), TAG_COMMANDS)
         if finding and status["raft"] is not False:
             # A node that has stopped since it responded has the id of one that did not respond.
             rule = RULES.get(finding.id, MEMBER_SILENT)
             results.append(rule(member, finding.expected, finding.found, message=finding.message))
     if not any(result.id == FOLLOWER_LAGS.id for result in results):
-        results.append(FOLLOWER_LAGS(ALL, f"members at most {MAX_LAG} blocks behind", "none lags", severity=OK))
+        results.append(
+            FOLLOWER_LAGS(ALL, f"members at most {max_lag(chain.block_time_s)} blocks behind", "none lags", severity=OK)
+        )
     return results
 
 
@@ -422,7 +426,7 @@ def _check_execution(chain: Chain, answering: Mapping[str, Status]) -> list[Find
             results.append(
                 EXECUTION_DIFFERS(member, f"execution block {expected} at {height}", member_hash, message=message)
             )
-    if any(client_problem(member, status) for member, status in answering.items()):
+    if any(client_problem(member, status, max_lag(chain.block_time_s)) for member, status in answering.items()):
         return results
     return results or [EXECUTION_EQUAL(", ".join(clients), "equal execution clients", "equal")]
 

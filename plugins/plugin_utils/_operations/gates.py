@@ -16,7 +16,7 @@ from .._run.maintenance import in_maintenance
 from .._run.registered import Result
 from .._run.results import UnreadableHost
 from .._run.run import Run
-from .._run.running_nodes import find_leaders, find_raft_nodes
+from .._run.running_nodes import block_time_of, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
 
 
@@ -144,7 +144,10 @@ def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
 
     Members are not read at the same moment, but the second reading starts after the first has finished on all of them.
     """
-    tip, in_sync, lagging = tip_of(run.results.statuses(Result.VERIFICATION_REFERENCE).values()), [], {}
+    tip = tip_of(
+        run.results.statuses(Result.VERIFICATION_REFERENCE).values(), block_time_of(run.find_sequencer_profile())
+    )
+    in_sync, lagging = [], {}
     for name, status in run.results.status_results(Result.VERIFICATION_CURRENT).items():
         if name in run.chain["joining"]:
             continue

@@ -10,6 +10,7 @@ import typing as t
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
+from ...module_utils._node.lag import max_lag
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import LastBlock, Status
@@ -32,7 +33,7 @@ from .._run.members import quorum
 from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
-from .._run.running_nodes import MAX_LAG, height_of
+from .._run.running_nodes import block_time_of, height_of
 
 NOTHING_TO_DO: RollbackCheck = {
     "floor": 0,
@@ -122,7 +123,7 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
         **NOTHING_TO_DO,
         # If a store could not be read, the handover finds out whether any has the logged blocks, and aborts otherwise.
         "floor": floor if trust or has_complete_leader(cluster.members) else max(floor, committed_height(*cluster)),
-        "behind": has_other_leader and lag > MAX_LAG,
+        "behind": has_other_leader and lag > max_lag(block_time_of(run.find_sequencer_profile())),
         "heights_at_risk": _describe_risk(cluster, sequencer, floor) if trust else None,
     }
 

@@ -15,7 +15,7 @@ from ...module_utils._types.mode import Mode
 from .._clients.path import describe_routing
 from .._clients.proxy import plan_proxy
 from .._config.changes import planned_choices
-from .._config.raft_log import estimate_raft_log
+from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
 from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurements
@@ -70,6 +70,7 @@ def plan_run(run: Run) -> PlanResult:
     if client and source and source["client"]:
         copied.append(source["client"])
     free_disk, free_memory = _min_free_resources(run) or (None, None)
+    trailing_logs = default_trailing_logs(chain["state"], sequencer, run.profiles.values(), overrides)
     options: PlanInputs = {
         "state": chain["state"],
         "joining": chain["joining"],
@@ -90,7 +91,7 @@ def plan_run(run: Run) -> PlanResult:
         "raft_port": chain["cluster"]["port"],
         "timings": timings(round_trip_ms, overrides),
         "rtt_max_ms": round_trip_ms,
-        "raft_log": estimate_raft_log(sequencer, overrides),
+        "raft_log": estimate_raft_log(sequencer, overrides, trailing_logs),
         "store_bytes": host["store_bytes"] if host else None,
         "client_bytes": client.get("bytes") if client else None,
         "seed_from": chain["seed_from"],

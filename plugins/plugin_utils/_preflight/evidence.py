@@ -20,6 +20,7 @@ from .._run.chain import MemberFacts, OutdatedSequencer
 from .._run.registered import Result
 from .._run.results import UnreadableHost, host_facts_of, only_readable
 from .._run.run import Run
+from .._run.running_nodes import block_time_of
 from .client import Clients
 from .sequencer_problems import findings_of
 
@@ -117,7 +118,7 @@ class Evidence(t.NamedTuple):
     @property
     def block_time_s(self) -> float:
         """The chain's block time, or ev-node's default if it is unknown."""
-        return float((self.sequencer["block_time_s"] if self.sequencer else None) or 1.0)
+        return block_time_of(self.sequencer)
 
     @property
     def chain_id(self) -> str | None:

@@ -13,7 +13,7 @@ from itertools import combinations
 
 from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.mode import Mode
-from .._config.raft_log import estimate_raft_log
+from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import TimingError, duration_ms
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._run.results import UnreadableHost
@@ -384,7 +384,7 @@ DISK_SMALL = declare_rule(
     "disk-small",
     WARN,
     why="After the migration, the free space would be less than the size of the block store, or less than 1 GiB, "
-    "once the Raft log has its full size. By default, that log keeps about 7,700 whole blocks on every member.",
+    "once the Raft log has its full size. By default, that log keeps 7,700 or more whole blocks on every member.",
     evidence="the same as for `disk-full`, and the size of the sequencer's latest blocks.",
     message="Disk space is enough for the migration, but leaves little room for growth: {found} is available, and "
     "{expected} is recommended",
@@ -398,10 +398,10 @@ def check_disk_space(evidence: Evidence) -> Iterator[Finding]:
     origin = evidence.sequencer_host
     store = (origin["store_bytes"] if origin else None) or 0
     path = evidence.db_path
+    options, overrides = evidence.options, evidence.options["overrides"]
+    trailing_logs = default_trailing_logs(options["state"], evidence.sequencer, options["profiles"].values(), overrides)
     # The log of a running cluster is already on the disk.
-    raft_log = (
-        0 if evidence.complete else estimate_raft_log(evidence.sequencer, evidence.options["overrides"]).size_bytes
-    )
+    raft_log = 0 if evidence.complete else estimate_raft_log(evidence.sequencer, overrides, trailing_logs).size_bytes
     for name, host in evidence.answering.items():
         joins = name not in evidence.sequencers and not host["home_has_blocks"] and not evidence.complete
         # A joiner writes at least the present size of the block store. The chain grows meanwhile.

@@ -44,6 +44,7 @@ _CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     network.check_measured,
     network.check_links,
     quorum_latency.check_quorum_latency,
+    quorum_latency.check_block_rate,
     network.check_port_probes,
     network.check_raft_exposure,
 )

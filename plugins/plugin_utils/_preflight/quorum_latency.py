@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check that members are close enough for a new leader to see the last block of the old one."""
+"""Check that members are close enough to keep the block time, and for a new leader to see the last block."""
 
 from __future__ import annotations
 
@@ -10,14 +10,17 @@ import typing as t
 from collections.abc import Iterator
 from itertools import permutations
 
-from .._config.timings import SEND, TimingError, duration_ms, first_poll_ms
+from .._config.timings import SEND, TimingError, block_time_in, duration_ms, first_poll_ms
 from .._findings.finding import WARN, Finding, declare_rule
 from .._run.members import quorum
 from .evidence import Evidence, raft_timings
 
+_COMMITS_PER_BLOCK = 3
+_FLUSHES_PER_COMMIT = 2
+
 
 class CommitLatency(t.NamedTuple):
-    """How long a new leader waits for a follower: two RTTs, and a write to the slower of their disks."""
+    """How long a leader waits for a follower: round trips, and writes to the slower of their disks."""
 
     total_ms: float
     follower: str
@@ -66,14 +69,48 @@ def check_quorum_latency(evidence: Evidence) -> Iterator[Finding]:
         yield DISTANT_QUORUM(name, f"the last block committed within {limit_ms:g} ms of an election", found)
 
 
-def _commit_latency(evidence: Evidence, leader: str, followers: list[str]) -> CommitLatency | None:
-    """Return the latency of the follower that completes a new leader's quorum. None if too few were measured."""
+SLOW_REPLICATION = declare_rule(
+    "slow-replication",
+    WARN,
+    why="Each block takes three Raft commits in a row, and each commit takes a round trip to a quorum and two disk "
+    "writes. If that and the block's execution take longer than the block time, the chain produces fewer blocks.",
+    evidence="the minimum RTT between members, the write latency of their Raft disks, and before a migration the time "
+    "that the sequencer needs for a block. The disk's slower samples count, so the real rate may be higher.",
+    message="As the leader, this member may not sustain {expected}. Expect {found}",
+    remedy="reduce the RTT between the members, put raft.raft_dir on a faster disk, or raise node.block_time",
+)
+
+
+def check_block_rate(evidence: Evidence) -> Iterator[Finding]:
+    """Check for each member whether it could keep the block time as the leader, while all members are up."""
+    if not evidence.sequencer:
+        return
+    block_ms = 1000 * block_time_in(evidence.options["overrides"], evidence.block_time_s)
+    # In a cluster, the measured time includes the commits.
+    work_ms = 0 if evidence.migrated else 1000 * (evidence.sequencer["node"]["work_s"] or 0)
+    if work_ms > 1000 * evidence.block_time_s:
+        return  # replication is not the cause: see ``block-time-missed``
+    for leader in evidence.answering:
+        followers = [name for name in evidence.answering if name != leader]
+        commit = _commit_latency(evidence, leader, followers, round_trips=1, writes=_FLUSHES_PER_COMMIT)
+        if commit and (needed_ms := _COMMITS_PER_BLOCK * commit.total_ms + work_ms) > block_ms:
+            found = (
+                f"about {1000 / needed_ms:.2g} blocks/s instead of {1000 / block_ms:.3g}, with an RTT of "
+                f"{commit.rtt_ms:.0f} ms to {commit.follower} and {commit.write_ms:.0f} ms for a disk write"
+            )
+            yield SLOW_REPLICATION(leader, f"a block time of {block_ms:g} ms", found)
+
+
+def _commit_latency(
+    evidence: Evidence, leader: str, followers: list[str], *, round_trips: int = 2, writes: int = 1
+) -> CommitLatency | None:
+    """Return the latency of the follower that completes a leader's quorum. None if too few were measured."""
     answers = []
     for follower in followers:
         rtt_ms = _min_rtt_ms(evidence, leader, follower)
         if rtt_ms is not None:
             write_ms = max(float(evidence.answering[name]["sync_ms"] or 0) for name in (leader, follower))
-            answers.append(CommitLatency(2 * rtt_ms + write_ms, follower, rtt_ms, write_ms))
+            answers.append(CommitLatency(round_trips * rtt_ms + writes * write_ms, follower, rtt_ms, write_ms))
     needed = quorum(len(evidence.members)) - 1
     return sorted(answers)[needed - 1] if 0 < needed <= len(answers) else None
 

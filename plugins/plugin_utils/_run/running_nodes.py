@@ -16,8 +16,6 @@ from .results import UnreadableHost, only_readable
 
 MAX_CLOCK_OFFSET_S = 3.0
 """A block that is further in the future is not recent: no leader produces the next one before its time."""
-MAX_LAG = 5
-"""How many blocks a node or its execution client may be behind and still count as in sync."""
 
 
 def responding(results: Mapping[str, Status | UnreadableHost]) -> dict[str, Status]:
@@ -43,6 +41,11 @@ def profiles_of(statuses: Mapping[str, Status]) -> dict[str, Profile]:
 def height_of(status: Status) -> int:
     """Return the height of a node, 0 if it does not respond."""
     return status["height"] or 0
+
+
+def block_time_of(profile: Profile | None) -> float:
+    """Return a node's block time in seconds, or ev-node's default if it is unknown."""
+    return (profile["block_time_s"] if profile else None) or 1.0
 
 
 def block_age_s(status: Status) -> float | None:

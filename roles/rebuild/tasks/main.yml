@@ -7,7 +7,8 @@
 - name: Read the latest blocks
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
-    newest: 20
+    # At least twice the tolerated lag, so that all members have some of these blocks.
+    newest: "{{ [20, (10 / (evnode_node.block_time_s | default(1, true))) | int] | max }}"
     compare: 1000
   timeout: 300
   register: verification_status # noqa: var-naming[no-role-prefix] the input of verify_cluster

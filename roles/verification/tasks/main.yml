@@ -6,7 +6,8 @@
 - name: Wait for new blocks and read the latest ones
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
-    newest: 20 # more than the lag that is allowed, so that all members have some of these blocks
+    # At least twice the tolerated lag, so that all members have some of these blocks.
+    newest: "{{ [20, (10 / (evnode_node.block_time_s | default(1, true))) | int] | max }}"
     compare: 1000 # beyond what the watch service has compared: a long chain must not delay the run
     da: true
     grow_by: 1

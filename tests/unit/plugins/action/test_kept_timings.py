@@ -27,7 +27,12 @@ def written(down: list[str], overrides: dict[str, str], **options: bool) -> tupl
     given["inventory_hostname"] = "m1"
     given["discovery_chain"].update(state="cluster", down=down)
     for name in {"m1", "m2", "m3"} - set(down):
-        profile: dict[str, t.Any] = {"lease_ms": 600, "raft_timings": CURRENT, "has_restart_delay": name == "m1"}
+        profile: dict[str, t.Any] = {
+            "default_trailing_logs": 18000,
+            "lease_ms": 600,
+            "raft_timings": CURRENT,
+            "has_restart_delay": name == "m1",
+        }
         given["hostvars"][name].setdefault("discovery_self", {}).update({"sequencer": profile})
     make(member_config.ActionModule, {**ARGUMENTS, "stage": "final", **options}, member.execute).run(task_vars=given)
     directory = "/etc/evnode-ha/chain/raft"

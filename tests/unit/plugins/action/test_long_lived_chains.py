@@ -62,7 +62,7 @@ def test_the_plan_has_no_checkpoint_if_all_joiners_follow() -> None:
     [(None, 7666), ({"raft.trailing_logs": 1000}, 2000), ({"raft.trailing_logs": "many"}, 7666)],
 )
 def test_the_raft_log_keeps_a_block_for_three_entries(overrides: dict[str, t.Any] | None, blocks: int) -> None:
-    estimate = estimate_raft_log({"node": {"block_bytes": 1 << 20}}, overrides)
+    estimate = estimate_raft_log({"node": {"block_bytes": 1 << 20}}, overrides, 18000)
     assert estimate.blocks == blocks
     assert estimate.size_bytes == pytest.approx(blocks << 20, rel=0.01)
     assert f"keeps up to {blocks} blocks" in rows(raft_log=estimate)["Raft log"]

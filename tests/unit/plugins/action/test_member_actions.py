@@ -77,6 +77,7 @@ def make(
 
 PROFILE = {
     "unit": "chain",
+    "block_time_s": 1.0,
     "home": "/srv/n",
     "db_path": "/srv/n/data",
     "user": "chain",
@@ -149,7 +150,9 @@ def test_timeouts_stay_long_until_the_node_with_a_long_lease_restarts(member: Me
     def finalize(state: str, lease_ms: float, **options: bool) -> tuple[bool, bool]:
         given = variables()
         given["discovery_chain"]["state"] = state
-        given["hostvars"]["m1"].setdefault("discovery_self", {}).update({"sequencer": {"lease_ms": lease_ms}})
+        given["hostvars"]["m1"].setdefault("discovery_self", {}).update(
+            {"sequencer": {"default_trailing_logs": 18000, "lease_ms": lease_ms}}
+        )
         action = make(member_config.ActionModule, {**ARGUMENTS, "stage": "final", **options}, member.execute)
         result = action.run(task_vars=given)
         return result["changed"], result["long_timeouts"]

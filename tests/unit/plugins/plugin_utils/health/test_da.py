@@ -42,3 +42,10 @@ def test_a_start_height_that_is_no_longer_needed_is_a_notice() -> None:
     result = closing(cluster(da=CAN_PUBLISH), settings=settings)
     assert (result["health"]["state"], findings(result)) == ("healthy", [("da-start-height-set", None)])
     assert findings(closing(cluster(da={**CAN_PUBLISH, "included": 0}), settings=settings)) == []
+
+
+def test_without_block_times_the_limit_follows_the_block_time() -> None:
+    settings = {"evnode_config_overrides": {"node.block_time": "100ms"}}
+    for pending, expected in ((6000, []), (6001, [("da-not-publishing", "node-1")])):
+        da = {**STALLED, "height": 100 + pending, "submit_lag_s": None}
+        assert findings(closing(cluster(da=da), settings=settings)) == expected

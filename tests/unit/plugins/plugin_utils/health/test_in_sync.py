@@ -16,16 +16,16 @@ def cluster(**third):
     return {name: member(name, peer_id=name, **(third if name == "node-3" else {})) for name in NAMES}
 
 
-def verify(results):
-    verdicts = run_decision("verify_cluster", {name: {"verification_status": results[name]} for name in NAMES})[
-        "verdicts"
-    ]
+def verify(results, **variables):
+    verdicts = run_decision(
+        "verify_cluster", {name: {"verification_status": results[name]} for name in NAMES}, **variables
+    )["verdicts"]
     return [(verdict["id"], verdict["member"]) for verdict in verdicts if verdict["severity"] == "block"]
 
 
-def gate(results):
+def gate(results, chain=CHAIN):
     hosts = {name: {"verification_reference": cluster()[name], "verification_current": results[name]} for name in NAMES}
-    return run_decision("require_spare_member", hosts, discovery_chain=CHAIN)
+    return run_decision("require_spare_member", hosts, discovery_chain=chain)
 
 
 @pytest.mark.parametrize(
@@ -56,3 +56,22 @@ def test_a_member_that_was_only_read_first_is_in_sync_but_a_gate_has_no_such_tol
     results = cluster(raft_index=525, reference_index=525)
     assert findings(closing(results)) == verify(results) == []
     assert "node-3 (Raft index 525 of 526)" in gate(results)["msg"]
+
+
+@pytest.mark.parametrize(
+    ("third", "expected"),
+    [
+        ({"height": 470, "age_s": 7}, None),
+        ({"height": 469, "age_s": 7}, "follower-lags"),
+        ({"execution": {"height": 470}}, None),
+        ({"execution": {"height": 469}}, "execution-behind"),
+        ({"raft_index": 525, "reference_index": 526}, "raft-log-behind"),
+    ],
+    ids=str,
+)
+def test_a_fast_chain_tolerates_five_seconds_of_blocks_but_no_missing_log_entry(third, expected):
+    profile = {"block_time_s": 0.1}
+    results, chain = cluster(profile=profile, **third), {**CHAIN, "sequencer": profile}
+    reported = [(expected, "node-3")] if expected else []
+    assert findings(closing(results)) == verify(results, discovery_chain=chain) == reported
+    assert ("Not in sync: node-3" in gate(results, chain).get("msg", "")) == bool(expected)

@@ -64,7 +64,7 @@ def statuses() -> Statuses:
 
 
 def chain(statuses: Statuses, **more: t.Any) -> Chain:
-    wanted = {"last_height": SEAM, "last_hash": hash_at(SEAM), "window": [12, 13, 14], "quorum": 3}
+    wanted = {"last_height": SEAM, "last_hash": hash_at(SEAM), "window": [12, 13, 14], "quorum": 3, "block_time_s": 1.0}
     return Chain(statuses=complete_statuses(statuses), **{**wanted, **more})
 
 

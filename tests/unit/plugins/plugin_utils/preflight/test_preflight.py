@@ -477,6 +477,22 @@ def test_a_new_leader_needs_the_last_block_in_time(world, members, rtts, leaders
     assert found(world) == ({("distant-quorum", "warn", leaders)} if leaders else set())
 
 
+def test_slow_replication_reports_the_rate_of_each_leader_that_is_far_from_a_quorum(world):
+    def rates():
+        verdicts = run_preflight(make_evidence(**world))
+        return {verdict.member: verdict.found for verdict in verdicts if verdict.id == "slow-replication"}
+
+    keep(3)(world)
+    set_rtts(world, {"12": 1.0, "13": 40.0, "23": 60.0})
+    world["sequencer"]["node"]["work_s"] = 0.026
+    assert rates() == {}
+    world["options"]["overrides"] = {"node.block_time": "100ms"}
+    cause = "instead of 10, with an RTT of 40 ms to node-1 and 9 ms for a disk write"
+    assert rates() == {"node-3": f"about 5 blocks/s {cause}"}
+    world["options"]["state"] = "cluster"
+    assert rates() == {"node-3": f"about 5.7 blocks/s {cause}"}
+
+
 def test_distant_quorum_reports_the_slowest_case(world):
     keep(3)(world)
     set_rtts(world, {"12": 1.0, "13": 30.0, "23": 40.0})
