@@ -12,7 +12,7 @@ import typing as t
 
 from .._node.block_log import COLOUR
 from .._node.rpc import RpcError
-from .._system import systemd
+from .._system import journal, systemd
 from .._system.errors import HaError
 from .._system.procfs import listening_sockets
 from .._system.wait import boot_clock
@@ -23,6 +23,8 @@ if t.TYPE_CHECKING:
 
 POLL_INTERVAL_S = 0.1
 _RECENT_BLOCKS = 10
+_TRANSFER_BLOCKS = 3
+"""The old leader may produce more blocks between the last reading of its height and the election."""
 
 
 def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.Any]:
@@ -71,12 +73,31 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
 def _longest_gap(machine: Machine, height: int) -> dict[str, t.Any]:
     """Return the longest interval between the newest blocks, which an aborted handover may have caused."""
     try:
-        times = [
-            machine.client.block(number)["time_ns"] for number in range(max(1, height - _RECENT_BLOCKS), height + 1)
-        ]
+        return {"gap_s": _read_longest_gap(machine, height - machine.settings.scale_blocks(_RECENT_BLOCKS), height)}
     except RpcError as exc:
         return {"note": exc.message}
-    return {"gap_s": round(max((later - earlier for earlier, later in zip(times, times[1:])), default=0) / 1e9, 1)}
+
+
+def _read_longest_gap(machine: Machine, first: int, last: int) -> float:
+    times = [int(machine.client.block(number)["time_ns"]) for number in range(max(1, first), last + 1)]
+    return round(max((later - earlier for earlier, later in zip(times, times[1:])), default=0) / 1e9, 1)
+
+
+def measure_transfers(machine: Machine, n: int) -> list[float | None]:
+    """Return the downtime of each leadership transfer from this host in this playbook run; None if it is unknown."""
+    settings = machine.settings
+    run = settings.run.removesuffix(f"-{settings.to}")
+    downtimes: list[float | None] = []
+    for entry in journal.read_recent(settings.journal):
+        if (entry.get("run"), entry.get("event")) != (run, "transferring"):
+            continue
+        downtime_s, height = None, int(entry["height"])
+        if not settings.lazy:  # a gap may only mean that the chain was idle
+            with contextlib.suppress(RpcError):
+                last = min(n, height + settings.scale_blocks(_TRANSFER_BLOCKS))
+                downtime_s = _read_longest_gap(machine, height, last)
+        downtimes.append(downtime_s)
+    return downtimes
 
 
 def _check_next_block(machine: Machine, n: int, digest: str, height: int, raft: dict[str, t.Any]) -> dict[str, t.Any]:

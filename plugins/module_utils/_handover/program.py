@@ -21,7 +21,7 @@ from .._system.wait import boot_clock
 from . import after, coordinator, participant, record
 from .host import Machine
 from .node import end_listeners
-from .protocol import CLUSTER, Driver, Finish
+from .protocol import CLUSTER, SINGLE, Driver, Finish
 from .removal import remove_handover
 from .runtime import CoordinatorRuntime, ParticipantRuntime
 from .settings import Settings
@@ -126,6 +126,8 @@ class Handover:
         self.receipt.update(after.watch(self.machine, end.outcome, state.n, state.hash))
         if self.receipt.get("healthy", not self.settings.leads) or not self.settings.intake_required:
             self.machine.open_intake()
+        if self.settings.to == SINGLE and end.outcome == "committed":
+            self.receipt["transfer_downtimes_s"] = after.measure_transfers(self.machine, state.n)
         self.receipt.update(parts=self.parts(), final=True)
         summary = {name: self.receipt[name] for name in ("outcome", "reason", "n", "hash", "parts")}
         self.journal("handover_closed", summary)

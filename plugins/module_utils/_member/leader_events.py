@@ -16,7 +16,7 @@ import re
 from collections.abc import Iterator
 
 from .._system.errors import printable
-from .._system.files import open_regular
+from .._system.journal import read_recent
 from .._system.paths import STATE_DIR
 from .._system.process import Runner
 from .._system.service_names import GUARD, WATCH, service_unit
@@ -26,7 +26,7 @@ from .._types.status import LeaderEvent
 ELECTION = "event=election"
 ELECTED = "event=elected cluster=%d term=%d"
 _ELECTED = re.compile(r"event=elected cluster=(\d{1,9}) term=(\d{1,20})")
-_MAX_LINES, _MAX_BYTES = 500, 1 << 16
+_MAX_LINES = 500
 
 
 def read_leader_events(unit: str, cluster: int, run: Runner) -> list[LeaderEvent]:
@@ -45,11 +45,8 @@ def _from_services(unit: str, cluster: int, run: Runner) -> Iterator[LeaderEvent
 
 
 def _from_runs(unit: str) -> Iterator[LeaderEvent]:
-    with contextlib.suppress(FileNotFoundError), open_regular(join(STATE_DIR, unit, "journal.jsonl")) as file:
-        file.seek(max(file.seek(0, 2) - _MAX_BYTES, 0))
-        for line in file:
-            with contextlib.suppress(ValueError, LookupError, TypeError):  # a partial line
-                entry = json.loads(line)
-                if entry["event"] == "relieving":
-                    at = datetime.datetime.fromisoformat(entry["at"].replace("Z", "+00:00")).timestamp()
-                    yield {"at": at, "term": None, "cause": f"Planned transfer by the run {entry['run']}."}
+    for entry in read_recent(join(STATE_DIR, unit, "journal.jsonl")):
+        with contextlib.suppress(ValueError, LookupError):  # a damaged entry
+            if entry["event"] == "relieving":
+                at = datetime.datetime.fromisoformat(entry["at"].replace("Z", "+00:00")).timestamp()
+                yield {"at": at, "term": None, "cause": f"Planned transfer by the run {entry['run']}."}

@@ -70,6 +70,8 @@ def elect_successor(member: Member, node: NodeClient, clock: Clock) -> int:
             f"Cannot transfer leadership from {member.name} to {member.successor}: {exc.message}. Check the cluster "
             "with --tags status, and run the playbook again."
         ) from exc
+    # A rollback measures the downtime of its transfers from this height.
+    journal.append(member.journal, member.run, "transferring", {"height": height})
 
     def is_replaced() -> bool:
         """Return whether the new leader has appended an entry. This node must not restart before that."""

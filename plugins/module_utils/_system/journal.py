@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import datetime
 import errno
 import json
@@ -13,10 +14,11 @@ import os
 import typing as t
 from collections.abc import Mapping
 
-from .files import FileError, fsync_dir, make_dirs
+from .files import FileError, fsync_dir, make_dirs, open_regular
 from .trusted_path import TrustedPath, parent
 
 _RESERVED = frozenset({"at", "run", "event"})
+_RECENT_BYTES = 1 << 16
 
 
 def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
@@ -53,6 +55,17 @@ def build_entry(path: str, run: str, event: str, facts: Mapping[str, t.Any] | No
     entry = {"at": now.isoformat(timespec="microseconds").replace("+00:00", "Z"), "run": run, "event": event}
     entry.update(facts or {})
     return entry
+
+
+def read_recent(path: TrustedPath) -> list[dict[str, t.Any]]:
+    """Return the entries at the end of a journal, oldest first. A missing journal has none."""
+    entries = []
+    with contextlib.suppress(FileNotFoundError), open_regular(path) as file:
+        file.seek(max(file.seek(0, os.SEEK_END) - _RECENT_BYTES, 0))
+        for line in file:
+            with contextlib.suppress(ValueError):  # a partial line
+                entries.append(json.loads(line))
+    return [entry for entry in entries if isinstance(entry, dict)]
 
 
 def _ends_with_newline(path: str) -> bool:

@@ -149,6 +149,7 @@ class Receipt(LastBlock, total=False):
     height: int
     hash_next: str
     gap_s: float
+    transfer_downtimes_s: t.Sequence[float | None]
     repeats: int
     parts: t.Mapping[str, float]
     block_time_ns: t.Mapping[str, int]

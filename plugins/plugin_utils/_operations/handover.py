@@ -234,18 +234,33 @@ def rollback_outcome(run: Run) -> HandoverResult:
     outcome = _with_names(run, handover_outcome(results, run.sequencer, 1))
     handover = _handover_result(run, outcome, rollback_sentence)
     if outcome.verdict == "healthy":
+        receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
+        if transfers := _describe_transfers(receipts, handover["pause_s"]):
+            handover["short"] += f" {transfers}"
+            handover["summary"] += f" {transfers}"
         handover["producing"] = f"{run.sequencer} produces blocks as the single sequencer. {handover['short']}"
         # A change of members rolls back too, but then builds a new cluster.
         if run.chain["state"] != "regroup":
             handover["note"] = f"{handover['short']} {_leftover_keys_note(run)}".rstrip()
             summary = f"{run.sequencer} produces blocks as the single sequencer. {handover['note']}"
             handover["stats"] = {**handover["stats"], "evnode_summary": summary}
-        receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
         handover["members"] = rows_from_modes(
             {name: Mode.SINGLE if name == run.sequencer else Mode.FOLLOWER for name in results},
             {name: receipts[name].get("height") for name in results},
         )
     return handover
+
+
+def _describe_transfers(receipts: Mapping[str, Receipt], handover_s: float | None) -> str | None:
+    """Return the downtime of the leadership transfers before a rollback, or None if there were none."""
+    downtimes = [seconds for receipt in receipts.values() for seconds in receipt.get("transfer_downtimes_s", ())]
+    if not downtimes:
+        return None
+    transfers = "The leadership transfer" if len(downtimes) == 1 else f"The {len(downtimes)} leadership transfers"
+    if handover_s is None or None in downtimes:
+        return f"{transfers} before the rollback added downtime that was not measured."
+    added_s = sum(filter(None, downtimes))
+    return f"{transfers} before the rollback added {added_s:.1f} s (total downtime {handover_s + added_s:.1f} s)."
 
 
 def _leftover_keys_note(run: Run) -> str:

@@ -15,7 +15,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import after, program
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Finish
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files, journal
 from tests.unit.plugins.module_utils.handover.fake_cluster import Chain, Node, machine, member
 from tests.unit.plugins.module_utils.raft_log import entry, log_of
 
@@ -197,3 +197,22 @@ def test_first_leader_that_has_replicated_a_block_is_not_restarted(first_leader)
     node, propose = first_leader
     propose(entry(0, b"\x08\x15"))
     assert watched(node) == ([("leader_ended", {"proposed": 21})], False)
+
+
+def fast_chain_with_gap(tmp_path, **settings):
+    """Return a host whose chain has 100 ms blocks, and 2.1 s between blocks 54 and 55."""
+    node = Node(Chain(), member(tmp_path, to="single", block_time=0.1, **settings))
+    node.block = lambda height: {"time_ns": (height + 20 * (height >= 55)) * 10**8}
+    return machine(node.settings, node)
+
+
+def test_downtime_of_an_abort_is_found_seconds_later_on_a_fast_chain(tmp_path):
+    assert after._longest_gap(fast_chain_with_gap(tmp_path), 100) == {"gap_s": 2.1}
+
+
+@pytest.mark.parametrize(("lazy", "n", "downtime_s"), [(False, 200, 2.1), (False, 54, 0.1), (True, 200, None)])
+def test_transfers_of_this_run_are_measured_up_to_the_last_block(tmp_path, lazy, n, downtime_s):
+    host = fast_chain_with_gap(tmp_path, lazy=lazy)
+    for run, event in (("earlier", "transferring"), ("run", "transferring"), ("run", "relieved")):
+        journal.append(host.settings.journal, run, event, {"height": 50})
+    assert after.measure_transfers(host, n) == [downtime_s]

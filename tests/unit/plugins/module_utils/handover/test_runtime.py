@@ -57,6 +57,7 @@ def test_cutover_and_rollback(tmp_path):
         assert (own["healthy"], own["parent"]) == (True, own["hash"])
         assert own["parts"].keys() >= {"arm_s", "agree_s", "commit_s", "first_block_s"}, own["parts"]
         assert "start_s" in receipts["node-2"]["parts"]
+        assert ("transfer_downtimes_s" in receipts["node-2"]) is (to == "single")
         assert all(node.enabled for node in fleet.nodes.values()), "a boot has to start them"
         assert not os.path.exists(fleet.settings["node-1"].folder), "with the key in it"
         done = [said for said in fleet.nodes["node-1"].commands if "nft" in said or said.startswith("systemctl stop")]
@@ -75,6 +76,30 @@ def test_sequencer_host_may_be_a_follower_when_the_members_leave(tmp_path):
     node.start()
     assert {receipt["outcome"] for receipt in fleet.run().values()} == {"committed"}
     assert_producing(fleet, AFTER["single"])
+
+
+@pytest.mark.parametrize("holder", ["node-1", "node-3"])
+def test_rollback_completes_if_only_one_member_has_the_last_block(tmp_path, holder):
+    """The others get it only when they start, and their first two attempts as full nodes fail."""
+    fleet = Fleet(tmp_path, to="single", of=5)
+
+    def ask_only_at_the_start(node):
+        start, node.follows = node.start, False
+
+        def start_and_ask():
+            start()
+            node.follows = len(node.starts) > 3
+
+        node.start = start_and_ask
+
+    for name in set(fleet.names) - {holder}:
+        ask_only_at_the_start(fleet.nodes[name])
+    # The cluster has produced its last block.
+    fleet.nodes[holder].height += 1
+    fleet.chain.writers = lambda: [node for node in fleet.chain.nodes if node.runs_as == "single"]
+    assert outcomes(fleet.run()) == {"committed"}
+    assert_producing(fleet, ["single", *["follower"] * 4])
+    assert [name for name in fleet.names if "refetching" not in fleet.events(name)] == [holder]
 
 
 def test_port_in_use_aborts_without_a_stop_and_is_reported(tmp_path):

@@ -14,7 +14,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations im
     restart,
     transfer_leadership,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import tools
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import journal, tools
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 
 INTERVAL_S = 1.0
@@ -77,6 +77,13 @@ def transfer(tmp_path, fake_clock, monkeypatch, commands):
         )
 
     return call
+
+
+def test_the_journal_has_the_last_height_before_the_election(transfer, tmp_path):
+    _cluster, run = transfer()
+    run()
+    entries = journal.read_recent(str(tmp_path / "ev-node" / "journal.jsonl"))
+    assert [entry["height"] for entry in entries if entry["event"] == "transferring"] == [101]
 
 
 def test_the_election_is_triggered_right_after_a_block(transfer, fake_clock):

@@ -51,3 +51,22 @@ def test_rollback_reports_where_the_signing_key_remains() -> None:
     assert "Downtime: 2.0 s after block 5. The signing key is still on node-2, node-3." in summary
     assert summary.endswith(typed_command("remove"))
     assert change_of_members["ansible_stats"]["data"]["evnode_summary"] == "Downtime: 2.0 s after block 5."
+
+
+@pytest.mark.parametrize(
+    ("downtimes", "sentence"),
+    [
+        ([1.2], "The leadership transfer before the rollback added 1.2 s (total downtime 3.2 s)."),
+        ([1.2, 0.4], "The 2 leadership transfers before the rollback added 1.6 s (total downtime 3.6 s)."),
+        ([1.2, None], "The 2 leadership transfers before the rollback added downtime that was not measured."),
+    ],
+)
+def test_rollback_reports_the_downtime_of_its_transfers(downtimes: list[float | None], sentence: str) -> None:
+    hosts = handover()
+    for name, seconds in zip(reversed(NAMES), downtimes, strict=False):
+        result = hosts[name]["raft_bootstrap_handover"]
+        result["receipt"] = {**result["receipt"], "transfer_downtimes_s": [seconds]}
+    chain = {"state": "cluster", "raft_members": NAMES, "cluster": {}}
+    rollback = run_decision("rollback_outcome", hosts, discovery_chain=chain)
+    summary = closing(single(), "rollback", rollback_outcome=rollback)["ansible_stats"]["data"]["evnode_summary"]
+    assert f"Downtime: 2.0 s after block 5. {sentence}" in summary
