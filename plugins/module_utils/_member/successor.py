@@ -13,16 +13,16 @@ import math
 from collections.abc import Mapping, Sequence
 
 from .._node.http_client import HttpError, request
+from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import query_member
 from .._system.errors import HaError
 from .._system.host_port import host_of, join_address
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 POLL_INTERVAL_S = 1.0  # shorter than the unit's restart delay, so that no restart is missed
-MAX_LAG = 5
-"""How many blocks a node or its client may be behind and still count as in sync."""
 IN_SYNC_ROUTE = "/in-sync"
-_ENTRIES_PER_BLOCK = 3
+_MAX_MISSING_ENTRIES = 3 * MAX_LAG_BLOCKS
+"""Three for each block. The logs are compared while no block is produced, so the block time does not matter."""
 _STABLE_S = 60.0
 """A member that has responded for this long is as good as one that never failed."""
 _TIMEOUT_S = 0.5
@@ -54,7 +54,7 @@ class Successors:
         Of equally good members, it is the first one that was not yet chosen at this ``height`` of the local node:
         without a watch port, a failed attempt is the only sign that a member's node lags.
         """
-        now, min_index = self._clock.monotonic(), max(indexes.values(), default=0) - MAX_LAG * _ENTRIES_PER_BLOCK
+        now, min_index = self._clock.monotonic(), max(indexes.values(), default=0) - _MAX_MISSING_ENTRIES
 
         def rank(address: str) -> tuple[bool, float, int, bool]:
             is_in_sync = indexes[address] >= min_index and not self._lags[address]
