@@ -6,12 +6,16 @@
 
 from __future__ import annotations
 
+import os
 import socket
 from pathlib import Path
+
+import pytest
 
 from .runs import play
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="discovery becomes root")
 def test_every_member_keeps_its_own_facts_and_settings_may_use_them(tmp_path: Path) -> None:
     """With ansible-core 2.21, a run_once task can make all hosts share one dictionary of facts.
 

@@ -309,6 +309,7 @@ def test_host_work_and_journal_entries_are_serialized(tmp_path):
 # ---- unauthorized peers -----------------------------------------------------------------------------------------
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="members connect from ports that only root can use")
 def test_connection_from_an_unprivileged_port_is_rejected(tmp_path):
     """Every account of a member's host can connect from its address."""
     fleet = Fleet(tmp_path)
