@@ -14,6 +14,10 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, RULES, as_sentence
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import (
+    ends_with_command,
+    typed_command,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import da as da_health
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import preflight
@@ -33,15 +37,15 @@ def checks() -> Iterator[str]:
         anchor = f"[`{rule.id}`](#{rule.id})" if rule.steps else f'<a id="{rule.id}"></a>`{rule.id}`'
         remedy = _name_playbooks(as_sentence(rule.remedy))
         yield f"| {anchor} | {', '.join(rule.severities)} | {remedy} | {rule.why} | {rule.evidence} |\n"
-    yield from (f"\n### {rule.id}\n\n{_name_playbooks(rule.steps)}\n" for rule in rules if rule.steps)
+    yield from (f"\n### {rule.id}\n\n{rule.steps}\n" for rule in rules if rule.steps)
     yield "\n"
 
 
 def _name_playbooks(text: str) -> str:
-    """Remedies are written with tags, and the manual uses the playbooks of the same names."""
-    text = re.sub(r"the playbook (again )?without tags", "`migrate`", text)
-    playbooks = "|".join(path.stem for path in DOCS.parent.glob("playbooks/*.yml"))
-    return re.sub(rf"(`?)--tags ({playbooks})\b\1", r"`\2`", text)
+    """Remedies have whole commands, and the manual only names their playbooks."""
+    period = "." if ends_with_command(text) else ""
+    command = rf"{re.escape(typed_command())}(?: --tags (\w+))?((?: -e \S+)*)"
+    return re.sub(command, lambda found: f"`{found[1] or 'migrate'}{found[2]}`", text) + period
 
 
 def settings() -> Iterator[str]:

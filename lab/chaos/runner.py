@@ -70,7 +70,7 @@ PRODUCE_TIMEOUT_S = 90.0
 _REPORTS_STATE = re.compile(
     r"(The|and the) single sequencer (produces|is producing)| (leads|is the leader)\.|as before|not touched"
     r"|[Nn]othing was changed|Health: (healthy|degraded|down)\."
-    r"|[Rr]un ([a-z -]+ )?again"
+    r"|[Rr]un ([a-z -]+ |ansible-playbook .+ )?again"
 )
 _UNFENCED = re.compile(r"([\w-]+(?:, [\w-]+)*) (?:was|were) removed from the cluster")
 # The end state after a successful run, and the states that a failed run can claim. A claim must be true.

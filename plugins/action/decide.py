@@ -12,10 +12,10 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.decisions import DECISIONS, decide
 from ..plugin_utils._action.remote import secrets_hidden
+from ..plugin_utils._findings.typed_command import localize
 from ..plugin_utils._health.summary import write_file, write_status_file
-from ..plugin_utils._output.typed_command import localize, typed_command
 from ..plugin_utils._output.visible import visible_data
-from ..plugin_utils._run.run import TAG_COMMANDS, Run
+from ..plugin_utils._run.run import Run
 from ..plugin_utils._run.vault import mask_result
 
 
@@ -34,11 +34,9 @@ class ActionModule(ActionBase):
             }
         )
         result["changed"] = False
-        # Messages print the next command as it has to be typed where this run was started.
-        commands = {**{tag: typed_command(tag) for tag in TAG_COMMANDS}, "migrate": typed_command()}
         values = {"has_extra_vars": bool(context.CLIARGS.get("extra_vars")), **options["values"]}
         declared = DECISIONS[options["about"]]
-        run = Run(task_vars, self._task.tags, config_from=declared.config_from, values=values, commands=commands)
+        run = Run(task_vars, self._task.tags, config_from=declared.config_from, values=values)
         with secrets_hidden(run):
             try:
                 decision: dict[str, t.Any] = decide(options["about"], run)

@@ -13,6 +13,7 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._action.remote import send
+from ..plugin_utils._findings.typed_command import typed_command
 from ..plugin_utils._output import live as _live
 
 # Seconds between two polls, min and max, and between two printed lines if there is no progress line.
@@ -221,7 +222,8 @@ class ActionModule(ActionBase):
                 if source == "unknown":
                     self._display.warning(
                         f"{name} got its latest block from the DA layer, and the chain is too idle to check that it "
-                        "also receives blocks from its peers. Send a transaction and run --tags sync again."
+                        f"also receives blocks from its peers. Send a transaction and run {typed_command('sync')} "
+                        "again."
                     )
                 break
             stuck = follow.stuck(now)

@@ -26,8 +26,8 @@ from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden, send
 from ..plugin_utils._config.backup_config import file_names
 from ..plugin_utils._config.secret_files import root_paths, sources
+from ..plugin_utils._findings.typed_command import typed_command
 from ..plugin_utils._output import live
-from ..plugin_utils._output.typed_command import typed_command
 from ..plugin_utils._restore import gate
 from ..plugin_utils._restore.plan import Restore, build_restore
 from ..plugin_utils._restore.source import Source, confirmed_overrides, from_backup, read_home

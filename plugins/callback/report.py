@@ -38,9 +38,9 @@ from pathlib import Path
 from ansible import context
 from ansible.plugins.callback import CallbackBase
 
+from ..plugin_utils._findings.typed_command import own_command, typed_command
 from ..plugin_utils._output.report import REPORTED, Commands, Decisions, page, report
 from ..plugin_utils._output.stages import Stages, TaskResult
-from ..plugin_utils._output.typed_command import typed_command
 
 
 class CallbackModule(CallbackBase):
@@ -77,7 +77,7 @@ class CallbackModule(CallbackBase):
         if "chain" not in self._decisions or not worth:
             return
         commands = Commands(
-            own=typed_command(*sorted({*context.CLIARGS.get("tags", ())} - {"all"})),
+            own=own_command(),
             plain=typed_command(),
             status=typed_command("status"),
             rollback=typed_command("rollback"),

@@ -27,7 +27,6 @@ import atexit
 import contextlib
 import os
 import sys
-import textwrap
 import time
 import typing as t
 
@@ -36,9 +35,9 @@ from ansible.plugins.callback import CallbackBase
 from ansible.plugins.callback.default import CallbackModule as Default
 from ansible.utils.display import Display
 
+from ..plugin_utils._findings.typed_command import localize, typed_command, wrap
 from ..plugin_utils._output import live as _live
 from ..plugin_utils._output.stages import Stages, TaskResult
-from ..plugin_utils._output.typed_command import localize, typed_command
 from ..plugin_utils._output.visible import visible, visible_data
 
 if t.TYPE_CHECKING:
@@ -88,15 +87,7 @@ class CallbackModule(CallbackBase):
             lines = [indent + line]
             if 0 < self._columns < len(indent + line):
                 further = indent + " " * (len(line) - len(line.lstrip()) + 2)
-                # A value that is copied from the terminal, such as a peer or an approval, has to stay whole.
-                fold = textwrap.TextWrapper(
-                    self._columns - 1,
-                    initial_indent=indent,
-                    subsequent_indent=further,
-                    break_long_words=False,
-                    break_on_hyphens=False,
-                )
-                lines = fold.wrap(line)
+                lines = wrap(line, self._columns - 1, indent, further)
             for part in lines:
                 self._display.display((_live.WIPE if _live.on else "") + part, color=color)
 

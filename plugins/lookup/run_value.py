@@ -16,6 +16,7 @@ options:
   _terms:
     description:
       - V(action) is the on-demand action among the tags, or an empty string. V(actions) lists all of them.
+      - V(commands) has the commands that messages suggest, in the form in which this run was started.
       - V(client_parts) lists V(proxy) and V(peers) if they are wanted or installed. V(watch_port) is the port in
         effect.
       - V(block_timeout_s) is how long to wait for a new block. V(in_maintenance) lists the members in maintenance.

@@ -94,6 +94,7 @@ from ..module_utils._adopt import move, prepare, read, record, unit_files
 from ..module_utils._member.mode import ABSENT, current
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
+from ..module_utils._system.playbook import playbook_command
 
 _UNFINISHED = (record.ADOPTING, record.RETURNING)
 
@@ -135,11 +136,11 @@ def _build_plan(params: dict[str, t.Any]) -> prepare.Plan:
 
 def _prepare_undo(unit: str, adoption: record.Adoption | None, run: str) -> record.Adoption:
     if adoption is None:
-        raise record.AdoptError(f"There is no record that --tags adopt created {unit}.service: nothing to undo.")
+        raise record.AdoptError(f"There is no record that an adoption created {unit}.service: nothing to undo.")
     if current(CONFIG_DIR, unit) not in (ABSENT, "single"):
         raise record.AdoptError(
             f"Cannot undo the adoption: found a member of a cluster in {unit}.service. Return to a single sequencer "
-            "with --tags rollback first."
+            f"with {playbook_command('rollback')} first."
         )
     return dataclasses.replace(adoption, phase=record.RETURNING, run=run, block=None, reason="", pause_s=None)
 

@@ -46,6 +46,7 @@ from .._system.files import (
     write_atomic,
 )
 from .._system.json_text import parse_json
+from .._system.playbook import playbook_command
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
@@ -508,8 +509,8 @@ def verify(source: Source, target: Target) -> None:
         if value is not None and identity[name] not in (None, value):
             raise ClientError(
                 f"{source.unit}.service reports the {name} {identity[name]}, but the sequencer's execution client has "
-                f"{value}. Provide the genesis file that the sequencer's client was initialized with, run --tags "
-                "remove, then run the playbook again."
+                f"{value}. Provide the genesis file that the sequencer's client was initialized with, run "
+                f"{playbook_command('remove')} and then the playbook again."
             )
     refusal = jwt_refusal(source, target)
     if refusal:

@@ -18,6 +18,7 @@ from .._system.duties import read_failed_duties
 from .._system.files import read_bytes, read_link
 from .._system.nftables import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.playbook import playbook_command
 from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
 from .._system.service_names import DAEMONS, GUARD, WATCH, service_unit
@@ -25,7 +26,7 @@ from .._system.trusted_path import TrustedPath, join
 from .._types.mode import Mode
 from .kernel import can_destroy_sockets
 
-RERUN = "run the playbook without tags"
+RERUN = f"run {playbook_command('migrate')}"
 
 
 class Problem(t.NamedTuple):
@@ -105,7 +106,7 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
 def _raft_accounts_problem(unit: str, run: Runner) -> Problem | None:
     if "reject" in run(["nft", "list", "table", "inet", raft_accounts_table(unit)]).stdout:
         return None
-    return Problem("its nftables rules are not loaded", f"{RERUN}, and read its warnings")
+    return Problem("its nftables rules are not loaded", f"{RERUN} and read its warnings")
 
 
 def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
@@ -120,7 +121,7 @@ def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPa
         return Problem(**json.loads(recorded))
     if is_linked:
         return Problem(
-            "the node was started with the old path of the block store", "run the playbook with --tags restart"
+            "the node was started with the old path of the block store", f"run {playbook_command('restart')}"
         )
     return Problem("the link is not installed", RERUN)
 

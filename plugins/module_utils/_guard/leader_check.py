@@ -259,7 +259,9 @@ class LeaderCheck:
             self._term.has_alerted = True
             publish_height(self._config.directory, UNGUARDED_HEIGHT, height)
             logger.error(
-                "ALERT: %s There may be two blocks at height %d. Run --tags verify to check for a fork.", reason, height
+                "ALERT: %s There may be two blocks at height %d. Run the verify playbook to check for a fork.",
+                reason,
+                height,
             )
 
     def _handle_unreadable_log(self, step: Step) -> bool:

@@ -13,6 +13,7 @@ import typing as t
 from .._system.as_account import as_account, named
 from .._system.errors import HaError
 from .._system.json_text import parse_json
+from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from . import mode as _mode
@@ -41,7 +42,7 @@ def require_ready(member: Member, *, run: Runner = _run) -> None:
 def _find_problems(member: Member, run: Runner) -> Iterator[str]:
     node, owner = member.profile, service_account(member.profile, run=run)
     for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
-        yield f"{path} is missing. Run the playbook again without tags to restore it"
+        yield f"{path} is missing. Run {playbook_command('migrate')} to restore it"
     files = {
         "the binary": (node["binary"], os.X_OK),
         "the signing key": ((node.get("signer") or {}).get("path"), os.R_OK),

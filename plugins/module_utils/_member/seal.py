@@ -48,8 +48,8 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
     if content is None:
         return SealState(
             False,
-            f"{raft_dir} was never sealed ({path} is missing); seal it first (a run without tags does that: it writes "
-            "the membership to the Raft log)",
+            f"{raft_dir} was never sealed ({path} is missing); seal it first (the migrate playbook does that: it "
+            "writes the membership to the Raft log)",
         )
     try:
         record = json.loads(content)
@@ -65,7 +65,7 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
     if not files or files != fingerprints:
         return SealState(
             False,
-            f"{raft_dir} has changed since it was sealed; seal it again (a run without tags does that: it writes the "
+            f"{raft_dir} has changed since it was sealed; seal it again (the migrate playbook does that: it writes the "
             "membership to the Raft log)",
         )
     return SealState(True, "")

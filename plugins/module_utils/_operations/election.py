@@ -14,6 +14,7 @@ from .._node.raft_probe import RaftProbeError, query_member, trigger_election
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal
 from .._system.errors import HaError
+from .._system.playbook import playbook_command
 from .._system.wait import Clock, wait_until
 
 _POLL_INTERVAL_S = 0.01
@@ -68,7 +69,7 @@ def elect_successor(member: Member, node: NodeClient, clock: Clock) -> int:
     except (RpcError, RaftProbeError) as exc:
         raise TransferError(
             f"Cannot transfer leadership from {member.name} to {member.successor}: {exc.message}. Check the cluster "
-            "with --tags status, and run the playbook again."
+            f"with {playbook_command('status')} and run the playbook again."
         ) from exc
     # A rollback measures the downtime of its transfers from this height.
     journal.append(member.journal, member.run, "transferring", {"height": height})
@@ -82,7 +83,7 @@ def elect_successor(member: Member, node: NodeClient, clock: Clock) -> int:
     if not wait_until(is_replaced, bool, timeout=_ELECTION_TIMEOUT_S, interval=0.1, clock=clock).ok:
         raise TransferError(
             f"Leadership transfer from {member.name} to {member.successor} timed out: no new leader was found within "
-            f"{_ELECTION_TIMEOUT_S} s. Check the cluster with --tags status, and run the playbook again."
+            f"{_ELECTION_TIMEOUT_S} s. Check the cluster with {playbook_command('status')} and run the playbook again."
         )
     return index
 

@@ -14,6 +14,7 @@ import typing as t
 from .._member import guard_state
 from .._system import systemd
 from .._system.errors import HaError
+from .._system.playbook import playbook_command
 from .._system.service_names import GUARD, service_unit
 from .._system.wait import wait_until
 
@@ -35,7 +36,7 @@ def find_skip_reason(member: Member, run: Runner) -> str | None:
     if systemd.active_state(service, run=run) != "active":
         return f"{service} is not running"
     if not guard_state.read_status(directory) and not guard_state.read_height(directory, guard_state.LOGGED_HEIGHT):
-        return f"{service} reports nothing about that log. To upgrade it, run the playbook without tags"
+        return f"{service} reports nothing about that log. Run {playbook_command('migrate')} to upgrade it"
     return None
 
 

@@ -26,6 +26,7 @@ from .._system import systemd
 from .._system.as_account import Account, with_account
 from .._system.files import read_bytes
 from .._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, fence_path
+from .._system.playbook import playbook_command
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
@@ -69,7 +70,7 @@ def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, ru
     if os.path.exists(fence_path(unit, run_dir)):
         yield "a handover fence"
     if os.path.exists(drop_in_path(unit)):
-        yield "a maintenance stop, which --tags resume -e evnode_maintenance=NAME ends"
+        yield f"a maintenance stop, which {playbook_command('resume')} -e evnode_maintenance=NAME ends"
     if under_way(state):
         yield "an unfinished handover"
     if os.path.exists(marker_path(state)):

@@ -98,7 +98,7 @@ def restrict(
                 systemd.daemon_reload(run=run)
         return removed, (
             f"Every account on {me.name} can reach the members' Raft port {rules.port}: {exc.message}. When that is "
-            f"fixed, {RERUN}."
+            f"fixed, {RERUN}"
         )
     return changes, None
 

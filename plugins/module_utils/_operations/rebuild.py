@@ -16,6 +16,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system import disk, files, journal, systemd
 from .._system.as_account import with_account
 from .._system.errors import HaError
+from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join, parent, resolve, with_suffix
@@ -83,7 +84,7 @@ def move_data_aside(
 def _require_movable(member: Member, owner: Account, directories: t.Sequence[str], check: bool) -> None:
     problems = [with_account(owner, path, _find_move_problem, limit=_SIZE_TIMEOUT_S) for path in directories]
     problems += [
-        f"{path} is missing. Run the playbook without tags to restore it"
+        f"{path} is missing. Run {playbook_command('migrate')} to restore it"
         for name in ("follower", "raft")
         for path in mode.missing_files(member.config_dir, member.unit, name)
     ]

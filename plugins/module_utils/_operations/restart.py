@@ -20,6 +20,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
 from .._system.nftables import intake_table, open_intake
+from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
@@ -279,6 +280,6 @@ def diagnose(member: Member, seconds: float, run: Runner) -> str:
     """Return why a member did not come back according to its node's log, with the remedy if one is known."""
     lines = node_error.read_error_lines(member.unit, seconds, run=run)
     if reason := unrecoverable.reason_from_log(lines):
-        return f"{reason}. Rebuild the member with --tags rebuild -e evnode_rebuild={member.name}"
+        return f"{reason}. Run {playbook_command('rebuild')} -e evnode_rebuild={member.name} to rebuild the member"
     error = node_error.quote_error(lines, node_error.read_secrets(member.unit))
     return f"the node's last error: {error}" if error else f"the node has logged no error ({member.service})"

@@ -33,6 +33,7 @@ from .._system.errors import HaError
 from .._system.files import read_bytes, remove_files, write_atomic
 from .._system.packed import pack
 from .._system.paths import RUNTIME_DIR, lock_path
+from .._system.playbook import playbook_command
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, from_unit, join, with_suffix
@@ -137,7 +138,7 @@ def main(arguments: Sequence[str]) -> None:
         try:
             report(
                 f"The checkpoint was discarded and the node was started again, because {reason}. Check the cluster "
-                "with --tags status, and run again."
+                f"with {playbook_command('status')} and run again."
             )
             # Ahead of ExecStopPost=, which waits for a cp that may be blocked on the disk.
             systemd.start(f"{pause.timer_unit(stores[0].unit)}.service")
@@ -210,7 +211,7 @@ def _require_quorum(unit: str, stop: StopPolicy) -> ProgressMonitor:
     if not wait_until(monitor.has_quorum, bool, timeout=2, interval=0.5).ok:
         raise StoreError(
             "The node was not stopped, because too few other members respond for a quorum. Check the cluster with "
-            "--tags status, and run again."
+            f"{playbook_command('status')} and run again."
         )
     return monitor
 

@@ -15,6 +15,7 @@ from ansible.plugins.action import ActionBase
 
 from ...module_utils._system.errors import HaError
 from .._config.dependencies import member_settings
+from .._findings.typed_command import resolve_commands
 from .._run.chain import Cluster
 from .._run.registered import Result
 from .._run.run import Run
@@ -93,11 +94,14 @@ def send(
 ) -> dict[str, t.Any]:
     """Run a module of the collection, by default the task's own, on the task's host."""
     name = (module_name or str(action._task.action)).rpartition(".")[2]
-    return dict(
+    result = dict(
         action._execute_module(
             module_name=f"evnode.sequencer_ha.{name}", module_args=dict(module_args), task_vars=dict(task_vars or {})
         )
     )
+    if isinstance(result.get("msg"), str):
+        result["msg"] = resolve_commands(result["msg"])
+    return result
 
 
 def execute(

@@ -12,6 +12,7 @@ from ...module_utils._types.mode import Mode
 from .._clients.hosts import list_parts
 from .._config.dependencies import block_timeout_s
 from .._config.timings import max_rtt_ms
+from .._findings.typed_command import typed_command
 from .._operations import rotation
 from .._operations.revert import rollout_error
 from .._plan.copy_stop import plan_seed_stop
@@ -90,6 +91,10 @@ def height_before_restart(run: Run) -> int:
 VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "action": requested_action,
     "actions": lambda _run: list(ACTIONS),
+    "commands": lambda _run: {
+        "migrate": typed_command(),
+        **{tag: typed_command(tag) for tag in ("preflight", "rollback", "status")},
+    },
     "block_timeout_s": block_timeout_s,
     "in_maintenance": in_maintenance,
     "rollout_error": rollout_error,

@@ -30,6 +30,7 @@ from .._config import effective as _effective
 from .._config import node_yaml as _node_yaml
 from .._config.effective import Setting
 from .._config.node_paths import node_paths
+from .._findings.typed_command import typed_command
 from .._run.addresses import host_and_port
 from .client import Client, ClientStaysError, plan_client
 from .compose import Override, override
@@ -43,7 +44,7 @@ _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 _SETTING_NAME = re.compile(r"[a-z0-9_.-]+")
 _SECRET_VARIABLE = "EVNODE_SECRET"
-_MIGRATE = "run the playbook again without --tags adopt to migrate"
+_MIGRATE = f"run {typed_command()} to migrate"
 
 
 class Target(t.NamedTuple):
@@ -88,7 +89,7 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
         )
     if state == "returned":
         if phase != "adopted":
-            return Plan([], f"{unit} was not created by --tags adopt, so there is nothing to undo.")
+            return Plan([], f"{unit} was not created by an adoption, so there is nothing to undo.")
         steps = [
             f"Stop {unit} right after a block, and remove it.",
             f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
@@ -96,7 +97,7 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
         ]
         return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps))
     if facts["service"].get("ActiveState") == "active":
-        sentence = f"{unit} runs the sequencer. To migrate, run the playbook again without --tags adopt."
+        sentence = f"{unit} runs the sequencer. To migrate, run {typed_command()}"
         if facts["adoption"] and facts["adoption"].get("compose_problem"):
             sentence += f" 'docker compose up' does not work yet: {facts['adoption']['compose_problem']}."
             return Plan([], sentence, compose=facts["adoption"]["compose"])
@@ -450,7 +451,7 @@ class _Command:
                 "This node is a full node and does not produce blocks. Set evnode_sequencer to the host that does."
             )
         elif _effective.is_on(self.settings, "raft.enable"):
-            problem = "The node is a member of a Raft cluster. --tags adopt is only for a single sequencer."
+            problem = "The node is a member of a Raft cluster. Adoption is only for a single sequencer."
         elif self.settings["signer.signer_type"].value != "file" or flags.PASSPHRASE_FLAG not in self.line.flags:
             problem = "Only a sequencer with a key file and a passphrase file can be adopted. Write the unit manually."
         if problem:

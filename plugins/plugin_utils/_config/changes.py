@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK, as_sentence, merge_equal
+from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.run import Run
 from . import sources
@@ -146,8 +147,8 @@ def check_config(run: Run) -> ConfigCheck:
         lines.append(f"This takes a restart of {', '.join(restarts)}.")
     elif restarts:
         lines.append(
-            f"This takes a restart of {', '.join(restarts)}. A run without tags restarts only followers, without "
-            f"downtime. To restart the leader too, run: {run.commands['restart']}"
+            f"This takes a restart of {', '.join(restarts)}. The migrate playbook restarts only followers, without "
+            f"downtime. To restart the leader too, run: {typed_command('restart')}"
         )
     if states and not lines:
         lines = [f"The configuration of {', '.join(states)} matches the inventory."]
@@ -175,7 +176,7 @@ def report_restarts(run: Run) -> dict[str, list[str]]:
     }
     lines = _section("Restarted:", restarted) + _section("Restart pending:", pending)
     if pending:
-        lines.append(f"To complete the change with a rolling restart, run: {run.commands['restart']}")
+        lines.append(f"To complete the change with a rolling restart, run: {typed_command('restart')}")
     return {"lines": lines}
 
 

@@ -24,6 +24,7 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Problem, Profile, SettingFacts
 from ...module_utils._types.readings import NO_ANSWER, Probed, ProbeRequest, ProbeResult, Raw
 from .._findings.finding import Rule
+from .._findings.typed_command import typed_command
 from .._run.running_nodes import instrumentation_ports
 from . import effective as _effective
 from . import node_yaml as _node_yaml
@@ -323,7 +324,7 @@ class Reading:
         if not self.raw["home"]:
             raise HaError(
                 f"the home of {self.raw['unit']}.service is unknown: its command line has no --home, and "
-                f"{self.raw['home_error']}. Run --tags preflight for the remedy"
+                f"{self.raw['home_error']}. Run {typed_command('preflight')} for the remedy"
             )
         if self.unconfirmed_binary:
             finding, remedy = self.unconfirmed_binary

@@ -15,6 +15,7 @@ from collections.abc import Set as AbstractSet
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
+from .._findings.typed_command import typed_command
 from .._health.in_sync import REPLACE_HINT
 from .._run.actions import Absence, select_actions
 from .._run.chain import ChainFacts
@@ -60,7 +61,7 @@ def require_membership(
     action = min(select_actions(stages, lambda action: action.needs_membership), default=None)
     if action is None or not differences:
         return
-    remedy = f"To change the members to those of the inventory, run {run.commands['migrate']}"
+    remedy = f"To change the members to those of the inventory, run {typed_command()}"
     if missing:
         size, names = _cluster_size(hosts), ", ".join(missing)
         remedy = f"Put {names} back into the inventory, even if the host is down."
@@ -68,7 +69,7 @@ def require_membership(
             remedy = f"{describe_quorum(size, size - len(missing))} Put {names} back into the inventory."
         remedy = f"Removing a host from the inventory does not remove its vote. {remedy} {REPLACE_HINT}"
     raise HaError(
-        f"--tags {action} needs an inventory that matches the Raft membership. {differences} Nothing was changed. "
+        f"The action {action} needs an inventory that matches the Raft membership. {differences} Nothing was changed. "
         f"{remedy}"
     )
 

@@ -17,6 +17,7 @@ from ...module_utils._system.host_port import join_address
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import EmptyProfile, Profile
 from .._config.secret_files import root_paths, secret_files, sources
+from .._findings.typed_command import typed_command
 from .._health import table as _status_table
 from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
@@ -283,7 +284,7 @@ def _refuse_finalizing_other_members(run: Run, stages: AbstractSet[str], chain: 
         raise HaError(
             f"The stage finalize needs an inventory that matches the Raft membership. "
             f"{' '.join(chain['membership_differences'])} "
-            f"Nothing was changed. To change the members, run {run.commands['migrate']}"
+            f"Nothing was changed. To change the members, run {typed_command()}"
         )
 
 
@@ -334,8 +335,9 @@ def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: str) -> N
         actions = set(stages)
     if actions:
         raise HaError(
-            f"--tags {sorted(actions)[-1]} needs a cluster, but {run.sequencer} runs as a single sequencer. "
-            "Nothing was changed. This is not a fault of the chain; --tags status shows the role of each host."
+            f"The action {sorted(actions)[-1]} needs a cluster, but {run.sequencer} runs as a single sequencer. "
+            f"Nothing was changed. This is not a fault of the chain; {typed_command('status')} shows the role of each "
+            "host."
         )
 
 

@@ -12,6 +12,7 @@ from collections.abc import Set as AbstractSet
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
+from .._findings.typed_command import typed_command
 from .._plan.plan import chosen_seed, pruned_height
 from .._run.chain import ChainFacts
 from .._run.members import Host
@@ -45,7 +46,7 @@ def _rebuild(run: Run, state: str, hosts: Mapping[str, Host]) -> tuple[str, str,
     if outside:
         raise HaError(
             f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "
-            "Finish an interrupted rebuild first, or run the playbook without tags."
+            f"Finish an interrupted rebuild first, or run {typed_command()}"
         )
     chosen = str(run.settings.get("evnode_seed_from") or "")
     others = [name for name in hosts if name != member]
@@ -93,7 +94,8 @@ def refuse_downtime_in_prepare(run: Run, stages: AbstractSet[str], chain: ChainF
             else "Either set evnode_seed: follow, or run"
         )
         raise HaError(
-            "--tags prepare never stops the sequencer, but copying its block store needs a few seconds of downtime. "
-            f"{choice} --tags preflight,plan,provision,secrets,peer_ids now and --tags sync when downtime is "
+            "The tag prepare never stops the sequencer, but copying its block store needs a few seconds of downtime. "
+            f"{choice} {typed_command('preflight', 'plan', 'provision', 'secrets', 'peer_ids')} now and "
+            f"{typed_command('sync')} when downtime is "
             "acceptable. Nothing was changed."
         )

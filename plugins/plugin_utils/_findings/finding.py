@@ -7,12 +7,12 @@
 from __future__ import annotations
 
 import inspect
-import re
-import textwrap
 import typing as t
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
+
+from .typed_command import ends_with_command, wrap
 
 ALL = "all"
 """In place of a member, for a finding about the whole chain."""
@@ -23,7 +23,6 @@ HEALTHY, DEGRADED, DOWN, NOTICE = "healthy", "degraded", "down", "notice"
 _RANK = {BLOCK: 0, WARN: 1, OK: 2}
 _LABELS = {BLOCK: "ERROR", WARN: "WARN"}
 _COLUMNS = 100
-_NO_BREAK = "\N{NO-BREAK SPACE}"
 _MAX_HOST_COLUMN = 16  # a longer list of hosts shifts only its own first line
 
 
@@ -174,7 +173,7 @@ def as_sentence(remedy: str) -> str:
 
 def _with_period(text: str) -> str:
     text = " ".join(text.split())
-    return text if not text or text.endswith((".", "?", "!")) else f"{text}."
+    return text if not text or text.endswith((".", "?", "!")) or ends_with_command(text) else f"{text}."
 
 
 def format_table(results: Sequence[Finding]) -> str:
@@ -188,20 +187,11 @@ def format_table(results: Sequence[Finding]) -> str:
     indent = f"{'':5}  {'':{width}}  "
     for result, after in zip_longest(bad, bad[1:]):
         label = f"{_LABELS[result.severity]:5}  {result.member:{width}}  [{result.id}] "
-        lines += _wrap(result.message, label, indent)
+        lines += wrap(result.message, _COLUMNS, label, indent)
         if after is None or after.remedy != result.remedy:
-            lines += _wrap(as_sentence(result.remedy), indent, indent)
+            lines += wrap(as_sentence(result.remedy), _COLUMNS, indent, indent)
     counts = Counter(result.severity for result in results)
     warnings = "1 warning" if counts[WARN] == 1 else f"{counts[WARN]} warnings"
     errors = "1 error" if counts[BLOCK] == 1 else f"{counts[BLOCK]} errors"
     lines.append(f"{counts[OK]} ok, {warnings}, {errors}")
     return "\n".join(lines)
-
-
-def _wrap(text: str, first: str, indent: str) -> list[str]:
-    """Wrap at spaces only, and not between an option and its value, so that paths and commands can be copied."""
-    text = re.sub(r"(?<!\S)(--tags|-e) ", rf"\1{_NO_BREAK}", text)
-    lines = textwrap.wrap(
-        text, _COLUMNS, initial_indent=first, subsequent_indent=indent, break_long_words=False, break_on_hyphens=False
-    )
-    return [line.replace(_NO_BREAK, " ") for line in lines]

@@ -15,6 +15,7 @@ from ...module_utils._types.status import Status
 from .._clients.hosts import MANUAL
 from .._clients.path import FOLLOW_THE_LEADER
 from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
+from .._findings.typed_command import typed_command
 from .._run.run import Run
 
 _PROXY, _PEERS = "client-proxy", "execution-peers"
@@ -38,7 +39,7 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     for name, status in statuses.items():
         if why := status["reasons"].get("clients"):
             message = f"Its client proxy and peers could not be checked: {why}."
-            yield Finding("client-path-unknown", DEGRADED, name, message, f"Run {run.commands['status']}")
+            yield Finding("client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}")
     yield from _check_proxies(run, proxies, members)
     yield from _check_routes({name: each for name, each in proxies.items() if not each["error"]}, running, producer)
     unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
@@ -51,7 +52,7 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
 
 
 def _check_proxies(run: Run, proxies: Mapping[str, ProxyStatus], members: t.Sequence[str]) -> Iterator[Finding]:
-    remedy = f"Run {run.commands['clients']}"
+    remedy = f"Run {typed_command('clients')}"
     for name, proxy in proxies.items():
         if proxy["error"]:
             yield Finding(_PROXY, DEGRADED, name, f"Its client proxy is not working: {proxy['error']}.", remedy)
@@ -102,9 +103,9 @@ def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]
         reported.add(name)
         remedy = "A client redials within a minute. Otherwise check the firewalls between the clients' P2P ports"
         if any(peers[each]["needs_restart"] for each in (name, *others)):
-            remedy = f"Run {run.commands['restart']}"
+            remedy = f"Run {typed_command('restart')}"
         elif advice := peers[name]["advice"]:
-            remedy = f"On {name}, {advice}, and restart that client. Then run {run.commands['restart']}"
+            remedy = f"On {name}, {advice}, and restart that client. Then run {typed_command('restart')}"
         message = (
             f"Its execution client is not a peer of {', '.join(others)}, so transactions may not reach the leader."
         )

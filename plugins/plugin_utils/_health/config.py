@@ -15,6 +15,7 @@ from .._config.changes import config_states, override_errors
 from .._config.compare import ConfigState
 from .._config.sources import read_errors
 from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
+from .._findings.typed_command import typed_command
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
 
@@ -29,7 +30,7 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     errors = override_errors(run)
     states = config_states(run, is_invalid=bool(errors), addresses=_raft_addresses(members))
     states = {name: state for name, state in states.items() if name in members}
-    restart = f"Run {run.commands['restart']}"
+    restart = f"Run {typed_command('restart')}"
     is_status = "status" in run.tags.selected
     # A member that was down during a change differs from the others. A change that no member has is only pending.
     is_partly_applied = any(not state["changes"] for state in states.values())

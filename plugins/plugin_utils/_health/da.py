@@ -18,6 +18,7 @@ from ...module_utils._types.status import Status
 from .._config.effective import SettingError, seconds
 from .._config.timings import block_time_in
 from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
+from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
@@ -27,7 +28,7 @@ MIN_SUBMIT_TIMEOUT_S = 60.0
 # For a node that lacks the blocks whose times would give the lag. On a fast chain, as many seconds of blocks.
 _MAX_LAG_BLOCKS = 600
 _NORMAL_LAG_S = 15.0
-_APPLY = "in this member's evnode_config_overrides, then run --tags restart"
+_APPLY = f"in this member's evnode_config_overrides, then run {typed_command('restart')} to apply it"
 
 DA_NOT_PUBLISHING = declare_rule(
     "da-not-publishing",
@@ -56,7 +57,7 @@ DA_UNREAD = declare_rule(
     why="Without these heights it is unknown whether blocks are published.",
     evidence="the node's RPC.",
     message="The node's DA heights could not be read: {found}",
-    remedy="run --tags status again. If the error persists, check the node's journal",
+    remedy=f"run {typed_command('status')} again. If the error persists, check the node's journal",
 )
 
 
@@ -167,7 +168,7 @@ def _included_behind(name: str, status: Status, da: DaStatus) -> Finding:
     if not status["raft"]:
         remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
     else:
-        remedy = f"run --tags restart -e evnode_repair_da=true. {see}"
+        remedy = f"run {typed_command('restart', evnode_repair_da='true')} to repair it. {see}"
     expected = f"a DA-included height near {da['submitted']}"
     return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)
 
@@ -218,5 +219,5 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             f"da.start_height is still set for {', '.join(pinned)}. A follower reads the DA layer from that height at "
             "every restart, and its DA-included height freezes once the DA node has pruned it."
         )
-        remedy = f"Remove it from evnode_config_overrides, and run {run.commands['restart']}"
+        remedy = f"Remove it from evnode_config_overrides, and run {typed_command('restart')}"
         yield Finding("da-start-height-set", NOTICE, ALL, message, remedy)

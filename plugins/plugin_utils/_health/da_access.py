@@ -9,6 +9,7 @@ from __future__ import annotations
 from ...module_utils._node import da_client
 from ...module_utils._types.da import DaAccess
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
+from .._findings.typed_command import typed_command
 
 MANUAL = "docs/operate/data-availability.md"
 IN_INVENTORY = "in this member's evnode_config_overrides"
@@ -58,8 +59,8 @@ DA_UNCHECKED = declare_rule(
     WARN,
     why="Token and funds can only be tested at a Celestia node that answers JSON-RPC over HTTP.",
     evidence="the responses to `state.AccountAddress`, `blob.Submit` and `state.Balance`.",
-    remedy="after the migration, transfer leadership to each member once, and check with --tags status that it "
-    "publishes",
+    remedy="after the migration, transfer leadership to each member once, and check with "
+    f"{typed_command('status')} that it publishes",
 )
 
 _CONSEQUENCE = "As the leader, this member would not publish blocks"

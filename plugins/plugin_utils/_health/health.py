@@ -14,6 +14,7 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason
+from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
 from .._run.members import quorum
 from .._run.registered import Result
@@ -55,7 +56,7 @@ def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | N
     for name, status in statuses.items():
         if status["history"] and (forks := status["history"]["forks"]):
             message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
-            remedy = f"For details, run {run.commands['verify']}"
+            remedy = f"For details, run {typed_command('verify')}"
             yield Finding("second-history", DEGRADED, name, message, remedy)
 
 
@@ -121,9 +122,9 @@ def read_hosts(run: Run) -> Hosts:
 
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
-    migrate = run.commands["migrate"]
+    migrate = typed_command()
     blocks = production(hosts, migrate)
-    problems = {name: member_problem(hosts, name, run.commands) for name in blocks.members}
+    problems = {name: member_problem(hosts, name) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
     is_leaderless = any(entry.id in ("no-quorum", "no-leader") for entry in blocks.findings)

@@ -17,6 +17,7 @@ from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import BLOCK, DEGRADED, OK, Finding, declare_rule
+from .._findings.typed_command import typed_command
 from .._run.maintenance import resume_command
 from .._run.running_nodes import block_age_s, block_times, height_of
 
@@ -32,7 +33,10 @@ _REMEDIES = (
     ("passphrase|decrypt|signer", "Restore that file from another member, readable by the node's account."),
     ("permission denied|no such file|Failed at step", "Restore that path, and the access of the node's account to it."),
     ("out of memory|OOM killer", "Give the host or the unit more memory."),
-    ("config|flag|malformed|invalid argument", "Make sure that the inventory has a valid value, then run {restart}."),
+    (
+        "config|flag|malformed|invalid argument",
+        "Make sure that the inventory has a valid value, then run {restart} to apply it.",
+    ),
 )
 _LAG_LIMIT = f"{MAX_LAG_BLOCKS} blocks or {MAX_LAG_S:g} s of blocks, whichever is more"
 NOT_RESPONDING = "does not respond as a Raft member"
@@ -78,7 +82,7 @@ NOT_JOINED = declare_rule(
     BLOCK,
     why="A member that is not configured for its cluster does not rejoin it after a restart.",
     evidence="the mode link.",
-    remedy="run the playbook without tags",
+    remedy=f"run {typed_command()}",
 )
 CRASH_LOOP = declare_rule(
     "crash-loop",
@@ -135,14 +139,14 @@ def tip_before(status: Status, statuses: Mapping[str, Status], block_time_s: flo
     return Tip(raft_index, height, tolerated)
 
 
-def why_not_in_sync(name: str, status: Status, tip: Tip, commands: Mapping[str, str]) -> Finding | None:
+def why_not_in_sync(name: str, status: Status, tip: Tip) -> Finding | None:
     """Return the main reason why a member is not in sync, None if it is. Its ``found`` is a short form for lists.
 
     It needs every Raft log entry, and nearly every block in both its node and its execution client. ev-node elects a
     leader by its Raft log only, but a leader whose client lags produces no blocks.
     """
     return (
-        _unit_problem(name, status, commands)
+        _unit_problem(name, status)
         or _node_problem(name, status, tip)
         or client_problem(name, status, tip.max_lag, tip.height)
     )
@@ -152,44 +156,42 @@ def _finding(identity: str, name: str, found: str, message: str, remedy: str) ->
     return Finding(identity, DEGRADED, name, message, remedy, "a member in sync", found)
 
 
-def not_joined(name: str, commands: Mapping[str, str]) -> Finding:
+def not_joined(name: str) -> Finding:
     message = f"{name} is a member of the Raft cluster, but is not configured to run in it."
-    return _finding(NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {commands['migrate']}")
+    return _finding(NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {typed_command()}")
 
 
-def _unit_problem(name: str, status: Status, commands: Mapping[str, str]) -> Finding | None:
-    rebuild = f"{commands['rebuild']} -e evnode_rebuild={name}"
+def _unit_problem(name: str, status: Status) -> Finding | None:
+    rebuild = typed_command("rebuild", evnode_rebuild=name)
     if status["mode"] == Mode.ABSENT:
         message = f"{name} is a member of the Raft cluster, but its host has no node."
         return _finding(NOT_JOINED.id, name, "has no node", message, REPLACE_HINT)
     if status["mode"] not in (Mode.RAFT, None) or status["raft"] is False:
-        return not_joined(name, commands)
+        return not_joined(name)
     if "maintenance" in status and status["maintenance"]["is_on"] and not status["unit_active"]:
-        return maintenance_finding(name, commands)
+        return maintenance_finding(name)
     is_down = status["crashes"] or status["unit_active"] is False or status["height"] is None
     if is_down and (disk := status.get("disk")) and disk["free"] < min(_FULL_BYTES, disk["total"] / 100):
         message = f"{name} is down, and the disk with {disk['path']} is full.{quote_last_error(status)}"
-        remedy = (
-            f"Free space or enlarge that disk. If the node does not start by itself then, run {commands['migrate']}"
-        )
+        remedy = f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command()}"
         return _finding(DISK_FULL, name, "its disk is full", message, remedy)
     if cause := status["reasons"].get("start"):
         remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
         return _finding("cannot-start", name, "cannot start", f"{name} cannot start: {cause.rstrip('.')}.", remedy)
     if status["crashes"]:
         message = f"{name} is in a crash loop: its node has crashed {status['crashes']} times in a row."
-        remedy = _remedy_for_error(status, commands)
+        remedy = _remedy_for_error(status)
         remedy = f"{remedy} If its data is damaged, run {rebuild}" if remedy == CHECK_JOURNAL else remedy.rstrip(".")
         see = "(see docs/troubleshoot/outage.md#crash-loop)"
         return _finding(CRASH_LOOP.id, name, "in a crash loop", message + quote_last_error(status), f"{remedy} {see}")
     if status["unit_active"] is False:
-        remedy = f"{_remedy_for_error(status, commands)} To start it, run {commands['migrate']}"
+        remedy = f"{_remedy_for_error(status)} To start it, run {typed_command()}"
         return _finding(STOPPED, name, NOT_RESPONDING, f"{name} is stopped.{quote_last_error(status)}", remedy)
     return None
 
 
-def maintenance_finding(name: str, commands: Mapping[str, str]) -> Finding:
-    remedy = f"To end it, run {resume_command(commands, name)}"
+def maintenance_finding(name: str) -> Finding:
+    remedy = f"To end it, run {resume_command(name)}"
     return _finding(MAINTENANCE, name, "in maintenance", f"{name} is stopped for maintenance.", remedy)
 
 
@@ -197,12 +199,12 @@ def quote_last_error(status: Status) -> str:
     return f' Its last error: "{status["last_error"]}".' if status.get("last_error") else ""
 
 
-def _remedy_for_error(status: Status, commands: Mapping[str, str]) -> str:
+def _remedy_for_error(status: Status) -> str:
     if "execution" in status["reasons"]:
         return "Its execution client does not respond: start that first."
     error = status.get("last_error") or ""
     remedy = next((remedy for pattern, remedy in _REMEDIES if re.search(pattern, error)), CHECK_JOURNAL)
-    return remedy.format(restart=commands["restart"])
+    return remedy.format(restart=typed_command("restart"))
 
 
 def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:

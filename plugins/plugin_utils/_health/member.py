@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
 from ...module_utils._node.lag import max_lag
 from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, NOTICE, Finding
+from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_sudo_error
 from .._run.results import UnreadableHost
 from .._run.running_nodes import block_time_of, profiles_of
@@ -26,10 +27,10 @@ from .in_sync import (
 from .production import Hosts
 
 
-def member_problem(hosts: Hosts, name: str, commands: Mapping[str, str]) -> Finding | None:
+def member_problem(hosts: Hosts, name: str) -> Finding | None:
     """Return the main reason why a Raft member does not count towards the fault tolerance; None if it is in sync."""
     if name in hosts.unread and name in hosts.in_maintenance:
-        return maintenance_finding(name, commands)
+        return maintenance_finding(name)
     if name in hosts.unread:
         return _unread(name, hosts.unread[name], DEGRADED, f"Check the host and the network. {REPLACE_HINT}")
     if name not in hosts.statuses:
@@ -39,10 +40,8 @@ def member_problem(hosts: Hosts, name: str, commands: Mapping[str, str]) -> Find
         return Finding("not-in-inventory", DEGRADED, name, message, f"Add it to the inventory again. {REPLACE_HINT}")
     status = hosts.statuses[name]
     if status["mode"] != Mode.ABSENT and _is_in_older_cluster(hosts, name):
-        return not_joined(name, commands)
-    return why_not_in_sync(
-        name, status, tip_before(status, hosts.statuses, block_time_of(status.get("profile"))), commands
-    )
+        return not_joined(name)
+    return why_not_in_sync(name, status, tip_before(status, hosts.statuses, block_time_of(status.get("profile"))))
 
 
 def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migrate: str) -> Iterator[Finding]:
@@ -56,7 +55,7 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
             continue
         if status["mode"] == Mode.RAFT:
             message = f"{name} is still configured as a member of a cluster that no longer runs."
-            remedy = "Run --tags rollback again" if not members else f"Run {migrate}"
+            remedy = f"Run {typed_command('rollback')} again" if not members else f"Run {migrate}"
             yield Finding("old-member", NOTICE, name, message, f"{remedy} to clean it up.")
         elif status["mode"] == Mode.FOLLOWER and status["height"] is None:
             yield Finding(

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, NOTICE, Finding
+from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_sudo_error
 from .._run.maintenance import list_in_maintenance
 from .._run.members import quorum
@@ -147,7 +148,10 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
         followers = [name for name, status in hosts.statuses.items() if status["raft"]]
         if leaders or (followers and _may_have_quorum(hosts, without=alone[0])):
             message = f"SPLIT BRAIN: it runs as a single sequencer next to the cluster ({', '.join(followers)})."
-            remedy = "Stop its unit immediately, then run --tags preflight to see how to make it a member again."
+            remedy = (
+                f"Stop its unit immediately, then run {typed_command('preflight')} to see how to make it a member "
+                "again."
+            )
             yield Finding(SPLIT_BRAIN, DOWN, alone[0], message, remedy)
     elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
         message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
@@ -164,7 +168,7 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
         if name == without_unit:
             sequencer, *_others = possible_producers(status)
             strays = [stray for stray in strays if stray is not sequencer]
-            advice = "Run --tags preflight to see how to move it to a systemd unit."
+            advice = f"Run {typed_command('preflight')} to see how to move it to a systemd unit."
             yield Finding("no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice)
         for stray in strays:
             if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:

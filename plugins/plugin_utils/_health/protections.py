@@ -9,7 +9,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from ...module_utils._types.status import ProtectionProblem, Status
-from .._findings.finding import DEGRADED, Finding
+from .._findings.finding import DEGRADED, Finding, as_sentence
+from .._findings.typed_command import resolve_commands, typed_command
 from .._run.run import Run
 
 # By id: the name for the operator, and what can happen without it.
@@ -33,7 +34,7 @@ _PROTECTIONS = {
     "watch": ("running watch service", "A failover can take longer, and this member's orphaned blocks go unnoticed."),
     "service-duties": ("fully working services", "The service retries, but that duty may not protect this member."),
 }
-_OWN_FIREWALL = "; or restrict the port in your own firewall and set evnode_close_raft_ports: false"
+_OWN_FIREWALL = " or restrict the port in your own firewall and set evnode_close_raft_ports: false"
 
 
 class MissingProtection(ProtectionProblem):
@@ -51,7 +52,8 @@ def missing_protections(run: Run, statuses: Mapping[str, Status]) -> list[Missin
             "protection": entry["protection"],
             "risk": _PROTECTIONS[entry["protection"]][1],
             "reason": " ".join(run.settings.hide(entry["reason"]).split()),
-            "remedy": entry["remedy"] + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
+            "remedy": resolve_commands(entry["remedy"])
+            + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
         }
         for name, status in statuses.items()
         for entry in status["missing_protections"] or []
@@ -63,9 +65,9 @@ def protection_reasons(run: Run, statuses: Mapping[str, Status], _producer: str 
     for entry in missing_protections(run, statuses):
         member, label = entry["member"], _PROTECTIONS[entry["protection"]][0]
         message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
-        yield Finding(entry["protection"], DEGRADED, member, message, f"To fix it, {entry['remedy']}.")
+        yield Finding(entry["protection"], DEGRADED, member, message, as_sentence(f"to fix it, {entry['remedy']}"))
     for name, status in statuses.items():
         if why := status["reasons"].get("missing_protections"):
             message = f"Its Raft firewall and store link could not be checked: {why}."
-            remedy = f"To check again, run {run.commands['status']}"
+            remedy = f"To check again, run {typed_command('status')}"
             yield Finding("protections-unknown", DEGRADED, name, message, remedy)

@@ -17,8 +17,8 @@ from ...module_utils._node.rpc import bare_hex
 from ...module_utils._types.status import Header, Status
 from .._config.unfit import NAMESPACE_DIFFERS
 from .._findings.finding import ALL, BLOCK, OK, RULES, WARN, Finding, Rule, declare_rule, sort_by_severity
+from .._findings.typed_command import typed_command
 from .._run.results import UnreadableHost, only_readable
-from .._run.run import TAG_COMMANDS
 from .._run.running_nodes import block_age_s, height_of, responding
 from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, tip_before, why_not_in_sync
 from .strays import check_second_nodes
@@ -74,7 +74,9 @@ def describe_production(chain: Chain, earlier: Mapping[str, Status]) -> str:
             return (
                 f"The cluster is producing blocks: {leaders[0]} is the leader at height {height}, and {answer_count}."
             )
-    return f"No cluster leader was seen producing blocks, and {answer_count}. Run --tags status for details."
+    return (
+        f"No cluster leader was seen producing blocks, and {answer_count}. Run {typed_command('status')} for details."
+    )
 
 
 NO_BLOCK = declare_rule(
@@ -121,7 +123,10 @@ def _check_quorum(chain: Chain, answering: Mapping[str, Status], silent: Mapping
     for member, reason in silent.items():
         status = chain.statuses[member]
         if not isinstance(status, UnreadableHost) and (dead_end := status["reasons"].get("start")):
-            remedy = f"run --tags rebuild -e evnode_rebuild={member}. See docs/operate/members.md#rebuild-a-member"
+            remedy = (
+                f"run {typed_command('rebuild', evnode_rebuild=member)} to rebuild it. See "
+                "docs/operate/members.md#rebuild-a-member"
+            )
             message = f"The node cannot start: {dead_end}"
             results.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
         else:
@@ -255,8 +260,8 @@ SECOND_HISTORY = declare_rule(
     "not part of the chain.",
     evidence="on every member, the parent hash of each block, compared with the hash of the previous block. The "
     "result shows the height, both hashes, and the members that have the canonical block.",
-    remedy="while another member is the leader, run --tags rebuild with evnode_rebuild set to this member's name. "
-    "See docs/troubleshoot/fork.md#orphaned-block",
+    remedy=f"while another member is the leader, run {typed_command('rebuild', evnode_rebuild='NAME')} with this "
+    "member's name. See docs/troubleshoot/fork.md#orphaned-block",
 )
 HISTORY_UNREAD = declare_rule(
     "history-unread",
@@ -308,7 +313,7 @@ def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> lis
                 ", ".join(members),
                 f"block {height} with hash {parent_hash[:_HASH_DIGITS]}, on which the chain continues{source}",
                 f"another block {height}, {block_hash[:_HASH_DIGITS]} (compared from block {first} on)",
-                f"while another member is the leader, run --tags rebuild -e evnode_rebuild={members[0]}. "
+                f"run {typed_command('rebuild', evnode_rebuild=members[0])} while another member is the leader. "
                 "See docs/troubleshoot/fork.md#orphaned-block",
                 message=f"Block {height} ({block_hash[:_HASH_DIGITS]}) is orphaned. The chain continues from a "
                 f"different block {height}, {parent_hash[:_HASH_DIGITS]}{source}. Blocks were compared from "
@@ -325,8 +330,9 @@ RAFT_OFF = declare_rule(
     "leader.",
     evidence="the nodes' RPC responses.",
     message="This member's node is running with Raft disabled",
-    remedy="if the other members have a leader, stop this member's unit immediately and run the playbook again "
-    "without tags. Otherwise use --tags status to find the member with the latest blocks before you start any other",
+    remedy=f"if the other members have a leader, stop this member's unit immediately and run {typed_command()} "
+    f"again. Otherwise use {typed_command('status')} to find the member with the latest blocks before you start any "
+    "other",
 )
 LEADER = declare_rule(
     "leader",
@@ -354,13 +360,13 @@ def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[Finding
     for member, status in answering.items():
         if status["raft"] is False:
             remedy = (
-                "stop its unit immediately, then run the playbook again without tags. It can double-sign heights that "
+                f"stop its unit immediately, then run {typed_command()} again. It can double-sign heights that "
                 "the other members produce"
             )
             if not leaders and could_lead < chain.quorum:
                 remedy = (
                     "too few other members are running to elect a leader. Do not start any of them until you know "
-                    "which member has the latest blocks: run --tags status"
+                    f"which member has the latest blocks: run {typed_command('status')}"
                 )
             results.append(RAFT_OFF(member, "a member in Raft mode", "Raft is off", remedy))
     if len(leaders) == 1:
@@ -385,7 +391,7 @@ def _check_sync(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check that every member is in sync. ``raft-off`` reports those that run without Raft."""
     results = []
     for member, status in answering.items():
-        finding = why_not_in_sync(member, status, tip_before(status, answering, chain.block_time_s), TAG_COMMANDS)
+        finding = why_not_in_sync(member, status, tip_before(status, answering, chain.block_time_s))
         if finding and status["raft"] is not False:
             # A node that has stopped since it responded has the id of one that did not respond.
             rule = RULES.get(finding.id, MEMBER_SILENT)

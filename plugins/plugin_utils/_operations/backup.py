@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._system.errors import HaError
+from .._findings.typed_command import typed_command
 from .._plan.copy_stop import plan_member_stop
 from .._run.run import Run
 from .._run.vault import Verbatim
@@ -28,7 +29,7 @@ def backup_member(run: Run) -> Verbatim[BackupChoice]:
     chain = run.chain
     if chain["state"] != "cluster" or chain["membership_differences"]:
         raise HaError(
-            "A backup needs a complete cluster of the members in the inventory. Run the playbook without tags first. "
+            f"A backup needs a complete cluster of the members in the inventory. Run {typed_command()} first. "
             "No node was stopped."
         )
     if run.sequencer_profile["execution"] and not run.settings.get("evnode_execution_service"):
@@ -67,5 +68,5 @@ def _why_unsuitable(run: Run, name: str, leader: str, in_sync: t.Collection[str]
         return "is not in sync"
     # The start after the checkpoint would apply it, outside of a rolling restart.
     if name in run.profiles and run.profiles[name]["restart"]:
-        return "has a pending restart (run --tags restart)"
+        return f"has a pending restart (run {typed_command('restart')} first)"
     return None

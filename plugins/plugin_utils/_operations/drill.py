@@ -13,6 +13,7 @@ from itertools import pairwise
 from ...module_utils._system.errors import HaError
 from .._config.timings import HEARTBEAT, duration_ms, timings
 from .._findings.finding import BLOCK, NOTICE, WARN, format_table
+from .._findings.typed_command import typed_command
 from .._health.clients import client_reasons
 from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
 from .._health.da_access import MANUAL
@@ -95,7 +96,7 @@ def _describe_election_delay(run: Run) -> str:
     if now_ms <= final_ms:
         return text
     # The drill has stopped the node whose lease needed the longer timeouts.
-    return f"{text} To shorten this to {span(final_ms)}, run {run.commands['migrate']}"
+    return f"{text} To shorten this to {span(final_ms)}, run {typed_command()}"
 
 
 def check_da_before_drill(run: Run) -> DaDrill:
@@ -130,7 +131,7 @@ def require_da_published(run: Run) -> None:
     )
     raise HaError(
         f"Blocks were not published to the DA layer within {float(run.values['timeout_s']):g} s after the leader "
-        f"was {run.values['kind']} ({seen or 'no member responded'}). Run --tags status, and see "
+        f"was {run.values['kind']} ({seen or 'no member responded'}). Run {typed_command('status')} and see "
         f"{MANUAL}#nothing-is-published."
     )
 

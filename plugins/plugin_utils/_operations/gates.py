@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
+from .._findings.typed_command import typed_command
 from .._health.da import rank_successors
 from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
 from .._run.maintenance import in_maintenance
@@ -94,8 +95,8 @@ def find_leader(run: Run) -> str:
     if not leaders and (down := run.chain["down"]):
         raise HaError(
             f"No reachable member is the leader. Either an election is in progress, or the leader is among the members "
-            f"that could not be queried ({', '.join(down)}). Nothing was changed. Check with --tags status, and run "
-            "again."
+            f"that could not be queried ({', '.join(down)}). Nothing was changed. Check with {typed_command('status')} "
+            "and run again."
         )
     if len(leaders) != 1:
         raise HaError(
@@ -119,7 +120,7 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
         if run.chain["down"]:
             raise HaError(
                 f"{member} has stopped during this run, and was not started while another host is unreachable. To "
-                f"start it, run {run.commands['migrate']}"
+                f"start it, run {typed_command()}"
             )
         # A member without a role does not count for the quorum, and its restart may restore it.
         return {"in_sync": in_sync}
@@ -153,7 +154,7 @@ def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
             continue
         if isinstance(status, UnreadableHost):
             lagging[name] = NOT_RESPONDING
-        elif finding := why_not_in_sync(name, status, tip, run.commands):
+        elif finding := why_not_in_sync(name, status, tip):
             lagging[name] = finding.found
         else:
             in_sync.append(name)

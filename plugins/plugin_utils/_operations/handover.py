@@ -12,6 +12,7 @@ from collections.abc import Callable, Mapping
 
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Receipt
+from .._findings.typed_command import typed_command
 from .._health.table import rows_from_modes
 from .._run.chain import Statistics, StatusRow
 from .._run.registered import Result
@@ -204,13 +205,13 @@ def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
     """Return the closing message of a failed rollback."""
     if back.verdict in ("unhealthy", "unknown"):
         return (
-            f"The sequencer's host reported no new block after the rollback ({back.reason}). Check it with --tags "
-            "status, then run --tags rollback again."
+            f"The sequencer's host reported no new block after the rollback ({back.reason}). Check it with "
+            f"{typed_command('status')} and then run {typed_command('rollback')} again."
         )
     produces = "which is producing blocks" if back.healthy else "but the sequencer's host has seen no new block since"
     return (
         f"Rollback aborted: {back.reason}. The members rejoined the cluster, {produces}. "
-        f"{_retry_advice(receipt, '--tags rollback again')}"
+        f"{_retry_advice(receipt, typed_command('rollback') + ' again')}"
     )
 
 
@@ -268,7 +269,7 @@ def _leftover_keys_note(run: Run) -> str:
         return ""
     return (
         f"The signing key is still on {', '.join(run.joiners)}. To remove it and the nodes from there, run "
-        f"{run.commands['remove']}"
+        f"{typed_command('remove')}"
     )
 
 

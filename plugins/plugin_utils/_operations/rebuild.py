@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
+from .._findings.typed_command import typed_command
 from .._plan.copy_stop import plan_member_stop
 from .._run.registered import Result
 from .._run.run import Run
@@ -52,7 +53,7 @@ def rebuild(run: Run) -> RebuildPlan:
     if leader == member:
         raise HaError(
             f"Cannot rebuild {member}, because it is the leader. Nothing was changed. Transfer leadership first, with "
-            f"--tags lead -e evnode_leader={in_sync[0]}"
+            f"{typed_command('lead', evnode_leader=in_sync[0])}"
         )
     _check_copy(run, member, in_sync)
     status = run.results.statuses(Result.VERIFICATION_CURRENT)[leader]

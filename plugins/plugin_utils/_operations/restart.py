@@ -14,6 +14,7 @@ from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
 from .._discovery.availability import describe_quorum
 from .._findings.finding import BLOCK, format_table
+from .._findings.typed_command import typed_command
 from .._health.da import da_readings, is_frozen, node_settings, rank_successors, repair_start_heights
 from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
@@ -79,7 +80,7 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
     # While a host is unreadable, only a run without tags starts members: it first checks for outdated Raft logs.
     down = [*unreadable, *(name for name in stopped if unreadable or (named and name not in named))]
     selected = [name for name in run.names if name in (named or run.names) and name not in down]
-    start = f"To start stopped members, run {run.commands['migrate']}"
+    start = f"To start stopped members, run {typed_command()}"
     if refused := [name for name in named if name in down]:
         remedy = start if set(refused) & set(stopped) else REPLACE_HINT
         raise HaError(
@@ -229,7 +230,7 @@ def _nothing_to_apply(run: Run) -> str:
 
 def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
     """Yield a line for each member that this run leaves out of date."""
-    command = run.commands["restart"]
+    command = typed_command("restart")
     for name, result in run.results.by_member(Result.RESTART_EXAMINED).items():
         if name in in_maintenance(run):
             yield f"{name} is in maintenance and was not updated. When it is back, run {command}"
@@ -240,7 +241,7 @@ def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
                 f"members are reachable. When it is back, run {command}{binary}"
             )
         elif name in scope["down"]:
-            yield f"{name} is down and was not started. To start it, run {run.commands['migrate']}"
+            yield f"{name} is down and was not started. To start it, run {typed_command()}"
         elif name not in scope["selected"] and _has_restarted(result):
             yield f"Restart pending on {name}: {result['restart_reason']}. To apply it, run {command}"
 

@@ -15,6 +15,7 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import LastBlock, Status
 from .._findings.finding import WARN, as_sentence
+from .._findings.typed_command import typed_command
 from .._health.da import DA_INCLUDED_BEHIND, da_readings, describe_inclusion_lag, is_inclusion_behind, node_settings
 from .._health.da_access import MANUAL as DA_MANUAL
 from .._health.da_access import access_problem
@@ -145,8 +146,8 @@ def _describe_crash_loop(run: Run, cluster: _Cluster) -> str:
         return ""
     return (
         f"The node on {' and '.join(crashing)} keeps crashing, so it could not confirm the last block. Its journal has "
-        f"the cause. If its data is damaged, run {run.commands['rebuild']} -e "
-        f"evnode_rebuild={crashing[0]} first. Or pass -e evnode_rollback_trust={run.sequencer} to continue from "
+        f"the cause. If its data is damaged, run {typed_command('rebuild', evnode_rebuild=crashing[0])} "
+        f"first. Or pass -e evnode_rollback_trust={run.sequencer} to continue from "
         f"the block store of {run.sequencer}, at the risk of losing blocks that only other members have."
     )
 
@@ -285,7 +286,7 @@ def check_rollback(run: Run) -> RollbackCheck:
         lost = ", ".join(chain["hosts_without_config"])
         raise HaError(
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
-            f"run {run.commands['migrate']}, then run --tags rollback again."
+            f"run {typed_command()} first, then {typed_command('rollback')} again."
         )
     check = check_automatic if run.values.get("cutover") else check_requested
     return check(run, last_block)

@@ -6,11 +6,12 @@
 
 from __future__ import annotations
 
+from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.run import Run
 
-_ROTATE_PASSPHRASE = "--tags rotate -e evnode_new_passphrase_file=FILE"
-_ROTATE_JWT = "--tags rotate -e evnode_new_jwt_secret_file=FILE"
+_ROTATE_PASSPHRASE = typed_command("rotate", evnode_new_passphrase_file="FILE")
+_ROTATE_JWT = typed_command("rotate", evnode_new_jwt_secret_file="FILE")
 
 
 def passphrase_rotation_hosts(run: Run) -> list[str]:
@@ -43,16 +44,16 @@ def secret_warnings(run: Run, reading: Result = Result.SECRETS_COMPARED) -> list
     if differing := list_differing("passphrase"):
         warnings.append(
             f"WARNING: The passphrase of the signing key on {differing} differs from the one on {reference}. "
-            f"To install one passphrase on all members, run {_ROTATE_PASSPHRASE}."
+            f"To install one passphrase on all members, run {_ROTATE_PASSPHRASE}"
         )
     elif interrupted:
         warnings.append(
             f"WARNING: A rotation of the passphrase was interrupted on {interrupted}. "
-            f"Complete it with {_ROTATE_PASSPHRASE}."
+            f"Complete it with {_ROTATE_PASSPHRASE}"
         )
     if differing := list_differing("jwt"):
         warnings.append(
             f"WARNING: The JWT secret on {differing} differs from the one on {reference}. "
-            f"To install one secret on all members, run {_ROTATE_JWT}."
+            f"To install one secret on all members, run {_ROTATE_JWT}"
         )
     return warnings

@@ -11,6 +11,7 @@ import typing as t
 
 from ansible.playbook.task_include import TaskInclude
 
+from .._findings.typed_command import resolve_commands
 from .._run.connection_errors import simplify_error
 from .._run.request import STAGES
 
@@ -65,7 +66,7 @@ class TaskResult(t.NamedTuple):
                 "This task needs the results of earlier tasks, which were skipped, so it changed nothing. Select "
                 "stages with --tags instead of --start-at-task."
             )
-        return simplify_error(message)
+        return resolve_commands(simplify_error(message))
 
 
 class Stage:

@@ -17,6 +17,7 @@ from .._clients.proxy import plan_proxy
 from .._config.changes import planned_choices
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
+from .._findings.typed_command import typed_command
 from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
@@ -119,7 +120,7 @@ def plan_run(run: Run) -> PlanResult:
     if changed:
         raise HaError(
             f"The plan differs from the approved one in: {', '.join(changed)}. Nothing was changed. Review it "
-            "with --tags plan and without evnode_approved_plan, then approve the new fingerprint. "
+            f"with {typed_command('plan')} and without evnode_approved_plan, then approve the new fingerprint. "
             f"Approved: {approved}, current: {migration_plan.fingerprint}"
         )
     pauses: dict[str, DowntimeRange] = {
@@ -157,7 +158,7 @@ def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str
     if run.tags.selects_all and not run.variable("ansible_check_mode"):
         return text, wrap_sentences(headline)
     return text, text + format_next_command(
-        run.commands["migrate"],
+        typed_command(),
         shorten(migration_plan.fingerprint) if migration_plan.pauses else None,
         has_extra_vars=run.values["has_extra_vars"],
     )
@@ -193,8 +194,8 @@ def check_start(run: Run) -> None:
             f"{name} is not known to run as the sequencer or as a cluster member "
             f"({chain['unread'].get(name, 'it only follows the chain')}). The host in evnode_sequencer is the "
             "reference for all other members and the target of a rollback. Make it reachable, or put the host that "
-            "produces blocks into evnode_sequencer, and run again. --tags status shows the other members. Nothing was "
-            "changed."
+            f"produces blocks into evnode_sequencer, and run again. {typed_command('status')} shows the other members. "
+            "Nothing was changed."
         )
     # Only here, because a run without tags has to start the other stopped members first.
     if chain["changes"] and chain["state"] != "single" and in_maintenance(run):
@@ -209,8 +210,8 @@ def _refuse_without_node(run: Run) -> None:
         # Without the unit, what the host runs is unknown.
         if problem.id in ("unit-missing", "not-evnode") and run.chain["state"] in ("single", "unknown"):
             raise HaError(
-                f"evnode_service is not the sequencer's systemd unit: {problem.found.rstrip('.')}. Run --tags "
-                "preflight to find the right unit. Nothing was changed."
+                f"evnode_service is not the sequencer's systemd unit: {problem.found.rstrip('.')}. Run "
+                f"{typed_command('preflight')} to find the right unit. Nothing was changed."
             )
 
 

@@ -20,6 +20,7 @@ from ...module_utils._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from ...module_utils._types.profile import Profile
 from .._config.raft_log import RaftLogEstimate
 from .._config.secret_files import secret_files
+from .._findings.typed_command import typed_command
 from .._preflight.evidence import size
 from .._run.chain import MemberFacts
 from .._run.members import quorum
@@ -197,7 +198,7 @@ def failures(members: Sequence[MemberFacts]) -> list[str]:
         f"If the cutover fails before its commit (the symlink switch), {source} resumes as the single sequencer by "
         "itself, even if the controller and all other hosts are lost.",
         f"After the commit, {needed} of {len(members)} members suffice. If they produce no block, this run rolls back.",
-        "Later, --tags rollback returns to a single sequencer. A rollback keeps every block.",
+        f"Later, {typed_command('rollback')} returns to a single sequencer. A rollback keeps every block.",
     ]
 
 

@@ -7,8 +7,9 @@
 from __future__ import annotations
 
 import re
-import textwrap
 from collections.abc import Sequence
+
+from .._findings.typed_command import wrap as wrap_to_width
 
 WIDTH = 88  # the stdout callback indents messages by 10 columns
 _LABEL_WIDTH = 15
@@ -16,15 +17,7 @@ _STEP_NUMBER = re.compile(r"\d+\. ")
 
 
 def wrap(text: str, first_indent: str = "", indent: str = "") -> list[str]:
-    """Wrap a text at spaces only, so that host names and paths can be copied."""
-    return textwrap.wrap(
-        text,
-        WIDTH,
-        initial_indent=first_indent,
-        subsequent_indent=indent,
-        break_long_words=False,
-        break_on_hyphens=False,
-    )
+    return wrap_to_width(text, WIDTH, first_indent, indent)
 
 
 def wrap_sentences(sentences: Sequence[str]) -> list[str]:

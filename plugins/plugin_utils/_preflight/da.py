@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from ...module_utils._node import da_client
 from ...module_utils._types.da import DaAccess, DaProgress
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
+from .._findings.typed_command import typed_command
 from .._health.da_access import DA_ACCESS, MANUAL, access_problem, unchecked
 from .evidence import DA, Evidence
 
@@ -145,7 +146,10 @@ def _start_height_remedy(evidence: Evidence, name: str) -> str:
     latest = _included_da_height(evidence, source)
     see = f"See {MANUAL}#retention"
     if evidence.migrated and _has_included_blocks(evidence, name):
-        return f"remove da.start_height from this member's evnode_config_overrides, and run --tags restart. {see}"
+        return (
+            f"remove da.start_height from this member's evnode_config_overrides, and run {typed_command('restart')} "
+            f"afterwards. {see}"
+        )
     if first and first >= oldest:
         return f"set da.start_height: {first} in evnode_config_overrides, the DA height of the first block. {see}"
     if latest and latest >= oldest:

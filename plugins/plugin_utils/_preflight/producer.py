@@ -16,6 +16,7 @@ from ...module_utils._facts import origin
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.strays import Stray
 from .._findings.finding import BLOCK, RULES, Finding, declare_rule
+from .._findings.typed_command import typed_command
 from .._health.strays import describe_process, possible_producers
 from .._run.running_nodes import is_aggregator, value
 from .evidence import Evidence
@@ -23,14 +24,16 @@ from .sequencer_problems import NOT_EVNODE, RESTORED_HOME, UNIT_INACTIVE, findin
 
 _EXPECTED = "the unit whose node produces the chain's blocks"
 _STEPS = "See docs/reference/checks.md#no-unit"
-_ADOPT = "leave the node running, and move it into a unit with --tags adopt (downtime: one block time plus 1 s)"
+_ADOPT = (
+    f"leave the node running, and move it into a unit with {typed_command('adopt')} (downtime: one block time plus 1 s)"
+)
 _BY_HAND = (
-    "leave the node running until you have written a unit for it. The only containers that --tags adopt supports "
+    "leave the node running until you have written a unit for it. The only containers that adoption supports "
     "are those of the system-wide Docker daemon"
 )
 _REMEDIES = {
     origin.SUPERVISOR: "remove the node from the configuration of {manager}, start the same command in a terminal or "
-    "tmux, and move it into a unit with --tags adopt",
+    f"tmux, and run {typed_command('adopt')} to move it into a unit",
     origin.USER_UNIT: "leave the node running, and recreate its unit in /etc/systemd/system with a User= line",
 }
 """By how the node was started, if the general remedy is not enough."""
@@ -45,9 +48,9 @@ NO_UNIT = declare_rule(
     "compare with the sequencer.",
     evidence="every node process on the host with its parents, cgroup and terminal, and `docker inspect` or `podman "
     "inspect` (limited to 10 s and 1 MiB of output).",
-    remedy="leave the node running, and move it into a systemd unit with --tags adopt",
+    remedy=f"leave the node running, and move it into a systemd unit with {typed_command('adopt')}",
     steps="""
-    The check result and `--tags status` show how the node was started. Before you stop the node, make sure that nothing
+    The check result and `status` show how the node was started. Before you stop the node, make sure that nothing
     restarts it, because two nodes with the same key can double-sign. Check the following:
 
     * Container: its restart policy, `docker compose up`, or the unit shown in the check result.
@@ -58,9 +61,9 @@ NO_UNIT = declare_rule(
     * systemd user unit: `systemctl --user`.
     * Unsupervised process: the script that started it.
 
-    Leave the node running, and [move it into a unit](../migrate/docker.md) with `--tags adopt`. The downtime is a few
+    Leave the node running, and [move it into a unit](../migrate/docker.md) with `adopt`. The downtime is a few
     seconds. If the node runs under a supervisor, first remove it from the supervisor's configuration and start the same
-    command in a terminal. If `--tags adopt` does not support your setup, move the node manually:
+    command in a terminal. If `adopt` does not support your setup, move the node manually:
 
     1. Copy the binary (`/proc/<pid>/exe`), create a service account, and write a unit with the node's command line.
        Every path and address in it must exist on the host itself.

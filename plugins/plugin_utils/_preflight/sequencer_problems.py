@@ -20,6 +20,7 @@ from .._config.member_files import RAFT_SETTINGS
 from .._config.profile import Reading, proposer_of
 from .._config.unfit import BAD_FLAG, BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
 from .._findings.finding import ALL, BLOCK, RULES, WARN, Finding, declare_rule
+from .._findings.typed_command import typed_command
 
 # Tolerance when the time of a file is compared with the start of a process: the start is known in whole seconds, and
 # counts from a boot time that clock corrections shift.
@@ -233,7 +234,8 @@ RESTORED_HOME = declare_rule(
     "node cannot start on it. If its links were repaired by hand, it would sign the heights after the copy again. The "
     "sequencer's other settings are not checked.",
     evidence="`data` and `config/evnode.yaml` in the home.",
-    remedy="if all members are lost, run --tags restore, see docs/operate/backup.md#restore-from-a-node-home",
+    remedy=f"if all members are lost, run {typed_command('restore', evnode_restore_from='HOME')} and see "
+    "docs/operate/backup.md#restore-from-a-node-home",
 )
 
 
@@ -246,8 +248,8 @@ def _check_restored_home(reading: Reading) -> bool:
     reading.add_problem(
         RESTORED_HOME,
         f"{home} is the home of a cluster member, with broken links into {CONFIG_DIR}: {', '.join(links)}",
-        f"do not repair the links, or the node may double-sign. If all members are lost, run --tags restore -e "
-        f"evnode_restore_from={home}, see docs/operate/backup.md#restore-from-a-node-home",
+        f"do not repair the links, or the node may double-sign. If all members are lost, run "
+        f"{typed_command('restore', evnode_restore_from=home)} and see docs/operate/backup.md#restore-from-a-node-home",
     )
     return True
 

@@ -10,6 +10,7 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import Maintenance
+from .._findings.typed_command import typed_command
 from .registered import Result
 from .run import Run
 
@@ -26,13 +27,12 @@ def in_maintenance(run: Run) -> list[str]:
     return list_in_maintenance(run.names, {name: reading for name, reading in readings.items() if reading})
 
 
-def resume_command(commands: Mapping[str, str], name: str) -> str:
-    return f"{commands['resume']} -e evnode_maintenance={name}"
+def resume_command(name: str) -> str:
+    return typed_command("resume", evnode_maintenance=name)
 
 
 def refusal(run: Run, reason: str) -> HaError:
     name = in_maintenance(run)[0]
     return HaError(
-        f"{name} is in maintenance. {reason} No member was stopped. To end the maintenance, run "
-        f"{resume_command(run.commands, name)}"
+        f"{name} is in maintenance. {reason} No member was stopped. To end the maintenance, run {resume_command(name)}"
     )

@@ -19,6 +19,7 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import split_address
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
+from .._findings.typed_command import typed_command
 from .chain import MemberFacts, OutdatedSequencer
 
 
@@ -127,9 +128,9 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
     return {
         "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but "
         f"{_list_with_verb(members)} still in cluster {newest}, enough for a quorum.",
-        "remedy": "Run --tags status to see which side produces the chain's blocks. If it is the cluster, stop the "
-        f"unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the units on the other hosts and remove "
-        "the node's home directory there.",
+        "remedy": f"Run {typed_command('status')} to see which side produces the chain's blocks. If it is the "
+        f"cluster, stop the unit on {sequencer} immediately. {wipe} If it is {sequencer}, stop the "
+        "units on the other hosts and remove the node's home directory there.",
     }
 
 

@@ -24,6 +24,7 @@ from ansible.utils.vars import load_extra_vars
 from ansible.vars.manager import VariableManager
 
 from ...module_utils._system.errors import HaError
+from .._findings.typed_command import typed_command
 from .actions import ACTIONS
 from .rules import RULES
 from .run import Run
@@ -127,7 +128,9 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         ("maintenance", "evnode_maintenance"),
     ):
         if not verbs and setting in given and run.settings.get(setting):
-            raise HaError(f"{setting} has no effect in this run. Use --tags {verb}. Nothing was changed.")
+            raise HaError(
+                f"{setting} has no effect in this run. Use it with {typed_command(verb)} instead. Nothing was changed."
+            )
     unknown = [name for name in run.settings.get("evnode_restart") if name not in ("all", *run.names)]
     if verbs == ["restart"] and unknown:
         raise HaError(
@@ -152,10 +155,13 @@ def _refuse_incomplete_rotation(run: Run, verbs: list[str], given: Mapping[str, 
     settings = [setting for setting in (passphrase, jwt) if run.settings.get(setting)]
     if verbs != ["rotate"]:
         if unused := [setting for setting in settings if setting in given]:
-            raise HaError(f"{unused[0]} has no effect in this run. Use --tags rotate. Nothing was changed.")
+            raise HaError(
+                f"{unused[0]} has no effect in this run. Use it with {typed_command('rotate')} instead. Nothing was "
+                "changed."
+            )
     elif not settings:
         raise HaError(
-            f"--tags rotate needs a file with the new secret. Set -e {passphrase}=FILE, -e {jwt}=FILE or both. For the "
+            f"A rotation needs a file with the new secret. Set -e {passphrase}=FILE, -e {jwt}=FILE or both. For the "
             "DA token, see docs/operate/rotation.md#da-token. Nothing was changed."
         )
     elif jwt in settings and not run.settings.get("evnode_execution_service"):
@@ -177,7 +183,10 @@ def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t
     source, binary = run.settings.get("evnode_restore_from"), run.settings.get("evnode_program")
     if verbs != ["restore"]:
         if source and "evnode_restore_from" in given:
-            raise HaError("evnode_restore_from has no effect in this run. Use --tags restore. Nothing was changed.")
+            raise HaError(
+                f"evnode_restore_from has no effect in this run. Use it with {typed_command('restore')} instead. "
+                "Nothing was changed."
+            )
         return
     secrets, checksum = run.settings.get("evnode_restore_secrets"), run.settings.get("evnode_program_sha256")
     requirements = {
@@ -197,7 +206,7 @@ def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t
     }
     if missing := [text for text, is_met in requirements.items() if not is_met]:
         raise HaError(
-            f"--tags restore needs {'; and '.join(missing)}. See docs/operate/backup.md#restore. Nothing was changed."
+            f"A restore needs {'; and '.join(missing)}. See docs/operate/backup.md#restore. Nothing was changed."
         )
 
 
@@ -242,7 +251,7 @@ def _refuse_old_ansible() -> None:
     if found < minimum and C.COLLECTIONS_ON_ANSIBLE_VERSION_MISMATCH != "ignore":
         raise HaError(
             f"Migrations are tested with ansible-core {supported}, but this is {ANSIBLE}. Install the version from "
-            "requirements.txt in a virtual environment, as shown in the README. Nothing was changed. --tags status, "
+            "requirements.txt in a virtual environment, as shown in the README. Nothing was changed. Status, "
             "rollback and the other actions still work with this version."
         )
 

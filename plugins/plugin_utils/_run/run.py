@@ -14,17 +14,12 @@ from types import MappingProxyType
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import host_of
 from ...module_utils._types.profile import Profile
+from .._findings.typed_command import typed_command
 from .addresses import found_on_hosts, is_address
 from .chain import ChainFacts
 from .registered import Result
 from .results import HostVariables, TaskResults
 from .settings import Settings
-
-TAG_COMMANDS: Mapping[str, str] = {
-    "migrate": "the playbook without tags",
-    **{tag: f"--tags {tag}" for tag in ("clients", "rebuild", "remove", "restart", "resume", "status", "verify")},
-}
-"""How a message names each command if the operator's command line is unknown."""
 
 
 class Tags(t.NamedTuple):
@@ -47,7 +42,6 @@ class Run:
     """A view of Ansible's variables. Contacts no host.
 
     ``config_from``: the result that has the members' configuration files. ``values`` are further arguments of the task.
-    ``commands``: what the operator types to run each tag.
     """
 
     def __init__(
@@ -57,9 +51,8 @@ class Run:
         *,
         config_from: Result = Result.DISCOVERY_SELF,
         values: Mapping[str, t.Any] = MappingProxyType({}),
-        commands: Mapping[str, str] = TAG_COMMANDS,
     ) -> None:
-        self.config_from, self.values, self.commands = config_from, values, commands
+        self.config_from, self.values = config_from, values
         self._variables, self._task_tags = variables or {}, task_tags
         self._groups = self._variables.get("groups") or {}
         self._hostvars = HostVariables(self._variables.get("hostvars") or {})
@@ -116,7 +109,7 @@ class Run:
         if profile is None:
             raise HaError(
                 f"This task needs the configuration of the host in evnode_sequencer ({self.sequencer or 'none'}), "
-                "which could not be read. Run --tags preflight to see why."
+                f"which could not be read. Run {typed_command('preflight')} to see why."
             )
         return profile
 

@@ -5,7 +5,8 @@
       - discovery_chain.state == 'cluster'
     fail_msg: >-
       A leadership transfer needs a cluster in which every reachable host runs as a member, but the chain's state is
-      '{{ discovery_chain.state }}'. Run the playbook without tags first, then try again. Nothing was changed.
+      '{{ discovery_chain.state }}'. Run
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').migrate }} first, then try again. Nothing was changed.
     quiet: true
   run_once: true
 

@@ -5,7 +5,8 @@
       - discovery_chain.state == 'single'
     fail_msg: >-
       The joiners can only be removed while the single sequencer runs, but the chain's state is '{{
-      discovery_chain.state }}', and cluster members need their keys. Run --tags rollback first. Nothing was changed.
+      discovery_chain.state }}', and cluster members need their keys. Run
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').rollback }} first. Nothing was changed.
     quiet: true
   run_once: true
 

@@ -12,7 +12,8 @@
       - discovery_chain.state == 'cluster'
     fail_msg: >-
       A rolling restart needs a cluster in which every reachable host runs as a member, but the chain's state is '{{
-      discovery_chain.state }}'. Restarting a member now could stop block production. Run the playbook without tags
+      discovery_chain.state }}'. Restarting a member now could stop block production. Run
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').migrate }}
       first, then try again. Nothing was changed.
     quiet: true
   run_once: true

@@ -6,7 +6,8 @@
     fail_msg: >-
       {{ 'Rotating the JWT secret needs a cluster, because it restarts the node. For a single sequencer, see '
          ~ 'docs/operate/rotation.md#limits.' if discovery_chain.state == 'single' else
-         'The cluster is incomplete (state: ' ~ discovery_chain.state ~ '). Run the playbook without tags first.' }}
+         'The cluster is incomplete (state: ' ~ discovery_chain.state ~ '). Run '
+         ~ lookup('evnode.sequencer_ha.run_value', 'commands').migrate ~ ' first.' }}
       Nothing was changed.
     quiet: true
   run_once: true
@@ -17,7 +18,8 @@
       - evnode_node.signer.type == 'file' and evnode_node.signer.path is string and evnode_node.passphrase_file is string
     fail_msg: >-
       The node has no signing key file with a passphrase file, or their paths are unknown. A key in a KMS has no
-      passphrase. Otherwise run --tags preflight to see why. Nothing was changed.
+      passphrase. Otherwise run
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').preflight }} to see why. Nothing was changed.
     quiet: true
   run_once: true
   when: rotate_passphrase
@@ -27,7 +29,8 @@
     that:
       - evnode_node.jwt_file is string and evnode_execution_rpc | length > 0
     fail_msg: >-
-      The node has no execution client with a JWT secret file. Omit evnode_new_jwt_secret_file, or run --tags preflight
+      The node has no execution client with a JWT secret file. Omit evnode_new_jwt_secret_file, or run
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').preflight }}
       to see why the file was not found. Nothing was changed.
     quiet: true
   run_once: true

@@ -83,7 +83,9 @@ TASK = "TASK [rollback : Check that the single sequencer is producing blocks] **
         pytest.param("cluster", 0, "", "cluster", "said that all was well", id="rolled-back-and-not-so"),
         pytest.param("staged", 2, ABORTED, "single", "", id="called-off"),
         pytest.param("staged", 2, ABORTED, "cluster", "said single, and it was cluster", id="called-off-and-not-so"),
-        pytest.param("cluster", 2, "Run --tags rollback again.", "cluster", "", id="again"),
+        pytest.param(
+            "cluster", 2, "Run ansible-playbook migrate.yml -i a/b --tags rollback again.", "cluster", "", id="again"
+        ),
         pytest.param("cluster", 2, f"{TASK} Run --tags rollback again.", "cluster", "", id="only-a-task"),
         pytest.param("led", 4, "ok: node-2 leads. UNREACHABLE!", "cluster", "", id="led-and-unlocking-failed"),
         pytest.param("led", 4, "ok: node-2 leads. UNREACHABLE!", "single", "said cluster", id="led-and-not-so"),

@@ -12,6 +12,7 @@ import grp
 import hashlib
 import json
 import os
+import re
 from pathlib import Path
 
 import pytest
@@ -76,7 +77,7 @@ def test_binary_is_copied_and_no_temporary_file_is_left(
 def test_remove_is_refused_on_a_cluster(tmp_path: Path) -> None:
     chain = {"discovery_chain": {"state": "cluster"}}
     shown = play(tmp_path, [role("provision", "remove")], {"node-1": chain, "node-2": chain}, code=2)
-    assert "members need their keys. Run --tags rollback" in " ".join(shown.split())
+    assert re.search("their keys. Run ansible-playbook .* --tags rollback first", " ".join(shown.split()))
 
 
 def test_output_contains_no_secrets_of_the_execution_client(tmp_path: Path) -> None:

@@ -177,7 +177,7 @@ class Cluster:
         return complete_variables({"hostvars": hostvars, "groups": groups, **self.shared})
 
     def inventory(self, *, strict: bool = True) -> Run:
-        return Run(self.variables(), values={"strict": strict}, commands={"restart": "RESTART"})
+        return Run(self.variables(), values={"strict": strict})
 
     def decide(self, about: str, *, strict: bool = True) -> str:
         """Make a decision, and return the lines that the run prints."""

@@ -20,7 +20,7 @@ from jinja2 import ChainableUndefined
 from jinja2.nativetypes import NativeEnvironment
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import decide, host_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan import approval
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.rules import RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
@@ -504,8 +504,8 @@ def preflight_hosts() -> dict[str, dict[str, t.Any]]:
 def test_cluster_action_on_a_single_sequencer_does_not_suggest_migrating(tag: str) -> None:
     hosts = discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mode": "absent"})
     refused = run_decision("describe_chain", hosts, ansible_run_tags=[tag])["msg"]
-    assert refused.startswith(f"--tags {tag} needs a cluster, but node-1 runs as a single sequencer. Nothing was")
-    assert typed_command() not in refused and "without tags" not in refused
+    assert refused.startswith(f"The action {tag} needs a cluster, but node-1 runs as a single sequencer. Nothing")
+    assert typed_command() not in refused.replace(typed_command("status"), "")
     for tags in (["status"], ["cutover", "verify"], ["status", "verify"]):
         assert run_decision("describe_chain", hosts, ansible_run_tags=tags)["state"] == "single"
 

@@ -20,6 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.changes import config_states
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import is_generated
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.settings import Settings
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, CONFIG, RECORD, YAML, Cluster
@@ -85,13 +86,13 @@ def test_a_run_without_tags_reports_the_diff_the_restarts_and_the_pending_leader
         "  m1, m2, m3: da.auth_token: <hidden> -> <hidden>",
         "  m1, m2, m3: log.level: info -> debug",
         "  m1, m2, m3: variable API_URL: (not set) -> <hidden>",
-        "This takes a restart of m1, m2, m3. A run without tags restarts only followers, without downtime. To restart "
-        "the leader too, run: RESTART",
+        "This takes a restart of m1, m2, m3. The migrate playbook restarts only followers, without downtime. To "
+        "restart the leader too, run: " + typed_command("restart"),
         "Restarted:",
         "  m2, m3: da.auth_token, log.level, variable API_URL changed",
         "Restart pending:",
         "  m1: da.auth_token, log.level, variable API_URL changed",
-        "To complete the change with a rolling restart, run: RESTART",
+        "To complete the change with a rolling restart, run: " + typed_command("restart"),
     ]
     assert cluster.running("log.level") == ["info", "debug", "debug"]
     assert "Restart pending:\n  m1: da.auth_token" in cluster.plan()

@@ -10,6 +10,7 @@ import typing as t
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from tests.unit.plugins.action.test_decide import MEMBERSHIP, NAMES, PROFILE, RAFT, discovered_hosts, run_decision
 
 OLD = {**PROFILE, "cluster": 0}
@@ -64,7 +65,7 @@ def test_member_that_missed_a_rollback_is_not_a_live_cluster() -> None:
 def test_quorum_that_returns_after_a_rollback_needs_the_operator() -> None:
     chain = chain_of({**PROFILE, "cluster": 1}, RAFT, RAFT)
     assert chain["state"] == "unknown"
-    assert "Run --tags status to see which side produces the chain's blocks" in chain["outdated"]["remedy"]
+    assert f"Run {typed_command('status')} to see which side produces" in chain["outdated"]["remedy"]
 
 
 @pytest.mark.parametrize("profiles", [(LOST, RAFT, RAFT), (RAFT, LOST, RAFT), (LOST, LOST, LOST)])

@@ -77,13 +77,13 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
         (lambda host: setattr(host, "nft", Result(1, "", "not supported")), "raft-firewall", "CONFIG_NF_TABLES"),
         (lambda host: host.rules.unlink(), "raft-firewall", "not installed"),
         (lambda host: setattr(host, "nft", Result(0, "", "")), "raft-firewall", "evnode-raft-port-node.timer"),
-        (lambda host: setattr(host, "restricts_accounts", False), "raft-accounts", "without tags"),
+        (lambda host: setattr(host, "restricts_accounts", False), "raft-accounts", "sequencer_ha.migrate"),
         (lambda host: host.services.update({"evnode-guard-node.service": "inactive"}), "guard", "--now evnode-guard"),
         (lambda host: host.services.update({"evnode-watch-node.service": "failed"}), "watch", "service is failed"),
         (lambda host: host.tools.remove("ss"), "dead-connections", "dnf install iproute"),
         (lambda host: setattr(host, "destroys", False), "dead-connections", "CONFIG_INET_DIAG_DESTROY"),
         (lambda host: host.data.unlink(), "store-link", "not installed"),
-        (lambda host: store_link._store(host.member).close(["raft"]), "store-link", "--tags restart"),
+        (lambda host: store_link._store(host.member).close(["raft"]), "store-link", "sequencer_ha.restart"),
     ],
 )
 def test_each_missing_protection_has_its_remedy(host: Host, damage, protection: str, text: str) -> None:

@@ -58,7 +58,7 @@ def unguarded_height(member):
 
 
 def alert(reason, height):
-    return f"ALERT: {reason} There may be two blocks at height {height}. Run --tags verify to check for a fork."
+    return f"ALERT: {reason} There may be two blocks at height {height}. Run the verify playbook to check for a fork."
 
 
 # Members that are left alone

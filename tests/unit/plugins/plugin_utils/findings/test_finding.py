@@ -19,6 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.find
     declare_rule,
     format_table,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.evidence import add_restart_downtime
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.inventory import (
     EVEN_MEMBERS,
@@ -83,5 +84,5 @@ def test_the_json_of_a_result_keeps_its_keys_and_has_the_message() -> None:
 
 def test_an_option_stays_on_one_line_with_its_value() -> None:
     for length in range(70, 90):
-        result = EVEN_MEMBERS("all", "odd", "4", f"{'x' * length} --tags adopt")
-        assert "--tags adopt" in format_table([result])
+        result = EVEN_MEMBERS("all", "odd", "4", f"{'x' * length} {typed_command('adopt')}")
+        assert typed_command("adopt") in format_table([result])

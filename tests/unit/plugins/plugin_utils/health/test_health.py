@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import page, report
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import PASSED_ON, specs
 from tests.unit.plugins.action.test_decide import NAMES, members, run_decision
 

@@ -10,9 +10,9 @@ import typing as t
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import report
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.stages import Stages
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
 from tests.unit.plugins.action.test_decide import NAMES, run_decision, verified
 from tests.unit.plugins.plugin_utils.health.test_health import UNREACHABLE, closing, cluster, single
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.verification import (
     heights_to_compare,
     last_block_of,
@@ -142,7 +143,7 @@ def test_closing_sentence_reports_who_produces():
     back = _outcome.rollback_sentence(outcome("aborted", "node-2 unread", ["node-1"]), {})
     assert back == (
         "Rollback aborted: node-2 unread. The members rejoined the cluster, which is producing blocks. To retry, run "
-        "--tags rollback again."
+        f"{typed_command('rollback')} again."
     )
     assert "has seen no new block since" in _outcome.rollback_sentence(outcome("aborted", "node-2 unread"), {})
     assert "no new block after the rollback (late)" in _outcome.rollback_sentence(outcome("unhealthy", "late"), {})

@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from tests.unit.plugins.action.test_decide import NAMES, RAFT, chain_of, discovered_hosts, members, run_decision, status
 
 CHAIN = {"raft_members": NAMES[:2], "cluster": {"quorum": 2}}

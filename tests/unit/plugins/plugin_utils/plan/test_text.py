@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.typed_command import typed_command
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from tests.unit import playbook
 from tests.unit.plugins.action.test_decide import PROFILE, chain_of, discovered_hosts, run_decision
 from tests.unit.plugins.typed_facts import complete

@@ -17,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.truste
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import node_yaml
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, Finding, merge_equal
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da import check_da_health, check_node
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.da import check_da
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.addresses import host_and_port
@@ -175,7 +176,7 @@ def test_a_node_that_is_configured_to_wait_is_not_stalled(settings: dict[str, ob
 def test_a_frozen_included_height_is_reported_for_that_member(lag_s: float | None) -> None:
     (finding,) = health({"node-2": {"included": 90, "include_lag_s": lag_s}})
     assert (finding.id, finding.member) == ("da-included-behind", "node-2")
-    assert finding.remedy.startswith("run --tags restart -e evnode_repair_da=true")
+    assert finding.remedy.startswith(f"run {typed_command('restart')} -e evnode_repair_da=true")
     assert not health({"node-2": {"included": 90, "include_lag_s": lag_s, "is_advancing": True}})
 
 

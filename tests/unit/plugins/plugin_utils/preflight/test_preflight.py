@@ -22,6 +22,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.executio
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import python_problem
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils import _preflight
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import format_table, is_blocked
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import hosts, preflight, producer
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.client import Clients
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.preflight import run_preflight
@@ -582,7 +583,7 @@ def test_leftovers_of_an_interrupted_run_are_accepted(world):
     assert found(world) == set()
 
 
-ADOPT = "leave the node running, and move it into a unit with --tags adopt"
+ADOPT = "leave the node running, and move it into a unit with " + typed_command("adopt")
 PODMAN = {"engine": "podman", "engine_user": None, "name": "seq", "compose_project": None, "started_by_unit": None}
 
 

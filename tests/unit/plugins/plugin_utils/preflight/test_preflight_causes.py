@@ -12,6 +12,7 @@ from collections.abc import Callable
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.preflight import run_preflight
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.producer import check_producer
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.members import Host, find_outdated_sequencer
@@ -250,7 +251,7 @@ def test_no_configuration_is_made_without_a_home() -> None:
         chain.reading().material()
 
 
-@pytest.mark.parametrize(("cluster", "first_step"), [(0, "stop its unit"), (1, "run --tags status")])
+@pytest.mark.parametrize(("cluster", "first_step"), [(0, "stop its unit"), (1, f"run {typed_command('status')}")])
 def test_a_sequencer_is_only_to_be_stopped_if_it_is_known_to_be_outdated(cluster: int, first_step: str) -> None:
     member = Host(mode="raft", cluster=1, membership=dict.fromkeys(NAMES[:3], ""))
     hosts = {"node-1": Host(mode="single", cluster=cluster), "node-2": member, "node-3": member}

@@ -89,7 +89,7 @@ def test_only_members_are_restarted_or_rebuilt(tag: str, settings: dict[str, t.A
 
 def test_a_requested_restart_is_not_ignored_by_a_run_without_tags(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: {"evnode_restart": "all"})
-    with pytest.raises(HaError, match="Use --tags restart"):
+    with pytest.raises(HaError, match="--tags restart instead"):
         requested(evnode_restart="all")
 
 
