@@ -128,6 +128,12 @@ class _Start(t.NamedTuple):
     wrapped: wrapper.Node | None
 
 
+class _RaftConfig(t.NamedTuple):
+    yaml: str | None = None
+    state: str | None = None
+    restart_reason: str = ""
+
+
 def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, host: Host | None = None) -> Raw:
     """Return everything that can be read without the node's settings (see ``probe`` for the rest)."""
     host = host or Host()
@@ -135,12 +141,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
     properties = all_properties(service, run=host.run)
     fragment, *drop_ins = map(from_unit, [properties["FragmentPath"], *properties["DropInPaths"]])
     unit_text = "\n".join(map(_read_text, [fragment, *drop_ins]))
-    # Check for the file itself: systemd may not have been reloaded since it was written or removed.
-    managed_drop_in = join(host.etc_systemd, f"{service}.d", DROP_IN)
-    # On a joiner, another tool may have replaced the unit, but not the drop-in that duplicates it.
-    repeats_unit = os.path.exists(os.path.join(os.path.dirname(managed_drop_in), FIRST_DROP_IN))
-    provisioned = repeats_unit or (fragment != "" and is_managed_unit(fragment))
-    managed_unit = os.path.exists(managed_drop_in) or provisioned
+    managed_unit, provisioned = _read_ownership(service, fragment, host)
     account = read_account(properties, overrides)
 
     mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found")
@@ -157,17 +158,17 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
     if not home and not exposed_home and managed_unit:
         # The original command line has no --home. Keep the home that the cluster was created with.
         home = default_home.from_member_arguments(config_dir, unit) or ""
-    line, home_error = _node_flags.parse(arguments), None
-    if not line.home and node and (read_variable(node.pid, "HOME", host.proc) or "") != _unit_home(properties, command):
+    home_error = None
+    if _has_foreign_home(start, properties, command, host):
         # Even with an override: in mode single, the unit starts this command line without the script.
         home, home_error = "", "the node has a HOME variable that its unit does not set"
     elif not home and not exposed_home:
-        is_node = line.subcommand in _node_flags.SUBCOMMANDS and bool(start.node_pid or line.flags)
         chosen_by_root = not node or node.binary is not None or "binary" in overrides
         home, home_error = _find_default_home(
-            binary if is_node else "", chosen_by_root, command, read_account(properties), process, host
+            binary if _starts_node(start) else "", chosen_by_root, command, read_account(properties), process, host
         )
     yaml_path = os.path.join(home, "config", "evnode.yaml") if home else ""
+    raft = _read_raft_config(config_dir, unit, host) if mode == Mode.RAFT else _RaftConfig()
     return {
         "unit": unit,
         "properties": t.cast(UnitProperties, {name: properties[name] for name in _PROPERTIES if name in properties}),
@@ -191,16 +192,46 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
             binary, home, join(host.proc, str(process["pid"]), "exe") if process else None, rights_of(account)
         ),
         "yaml": _read_yaml(start.yaml_source or yaml_path, yaml_path, account),
-        "raft_yaml": _read_raft_yaml(config_dir, unit) if mode == Mode.RAFT else None,
-        "raft_state": _read_text(join(config_dir, unit, "raft", RAFT_STATE)) if mode == Mode.RAFT else None,
+        "raft_yaml": raft.yaml,
+        "raft_state": raft.state,
         # Up to commit cc0d223, a rollback wrote these files on the original sequencer.
         "can_follow": not _mode.missing_files(config_dir, unit, "follower"),
-        "restart": _restart_reason(config_dir, unit, host.run) if mode == Mode.RAFT else "",
+        "restart": raft.restart_reason,
         # A cluster without this file was created before clusters had numbers, and counts as number 1.
         "cluster": _mode.cluster_number(unit) or int(mode == Mode.RAFT),
         # A host that replaced a lost one has never taken part in a handover.
         "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
     }
+
+
+def _read_ownership(service: str, fragment: TrustedPath, host: Host) -> tuple[bool, bool]:
+    """Return whether the collection manages a unit, and whether it has also created it."""
+    # Check for the file itself: systemd may not have been reloaded since it was written or removed.
+    managed_drop_in = join(host.etc_systemd, f"{service}.d", DROP_IN)
+    # On a joiner, another tool may have replaced the unit, but not the drop-in that duplicates it.
+    repeats_unit = os.path.exists(os.path.join(os.path.dirname(managed_drop_in), FIRST_DROP_IN))
+    provisioned = repeats_unit or (fragment != "" and is_managed_unit(fragment))
+    return os.path.exists(managed_drop_in) or provisioned, provisioned
+
+
+def _has_foreign_home(start: _Start, properties: Mapping[str, t.Any], command: Mapping[str, t.Any], host: Host) -> bool:
+    """Return whether the node's home depends on a HOME variable that its script has changed."""
+    if _node_flags.parse(start.argv[1:]).home or not start.wrapped:
+        return False
+    return (read_variable(start.wrapped.pid, "HOME", host.proc) or "") != _unit_home(properties, command)
+
+
+def _starts_node(start: _Start) -> bool:
+    line = _node_flags.parse(start.argv[1:])
+    return line.subcommand in _node_flags.SUBCOMMANDS and bool(start.node_pid or line.flags)
+
+
+def _read_raft_config(config_dir: TrustedPath, unit: str, host: Host) -> _RaftConfig:
+    return _RaftConfig(
+        _read_raft_yaml(config_dir, unit),
+        _read_text(join(config_dir, unit, "raft", RAFT_STATE)),
+        _restart_reason(config_dir, unit, host.run),
+    )
 
 
 def _read_start(

@@ -95,9 +95,6 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
     identity = {"unit": request.unit, "user": request.user, "group": request.group}
     account = service_account(identity, may_be_missing=True, run=run)
 
-    def read(path: str, action: t.Callable[[TrustedPath], t.Any]) -> t.Any:
-        return as_account.with_rights_for(path, account, action)
-
     errors: list[HaError] = []
 
     def inspect(directory: str | None, action: t.Callable[[TrustedPath], t.Any]) -> t.Any:
@@ -113,7 +110,6 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
 
     # A missing tool is reported once, by its own check. The facts that depend on it are unknown.
     installed = {tool: tools.find(tool) for tool in tools.PACKAGES}
-    on_disk = [path for path in (request.db_path, request.raft_dir) if path and installed["findmnt"]]
     addresses = local_addresses(run)
     sockets = listening_sockets(proc)
     listening = {str(port): port in sockets for port in request.ports}
@@ -125,16 +121,7 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         "systemd_version": systemd_version(run),
         "listening": listening,
         "listeners": find_listeners({port: sockets[port] for port in request.ports if port in sockets}, proc),
-        "free_bytes": disk.free_bytes(request.db_path) if request.db_path else None,
-        "raft_free_bytes": (
-            disk.free_bytes_if_separate(request.raft_dir, request.db_path)
-            if request.raft_dir and request.db_path
-            else None
-        ),
-        "fstypes": {path: disk.file_system_type(path, run) for path in on_disk},
-        "free_inodes": disk.free_inodes(request.db_path) if request.db_path else None,
-        "read_only": [path for path in _paths_to_write(request) if disk.is_mounted_with(path, os.ST_RDONLY)],
-        "no_exec": disk.is_mounted_with(request.binary, os.ST_NOEXEC) if request.binary else None,
+        **_read_disks(request, run, has_findmnt=bool(installed["findmnt"])),
         "reboot_pending": os.path.exists(_REBOOT_REQUIRED),
         "clock": {"synchronized": is_clock_synchronized()},
         "architecture": platform.machine(),
@@ -155,42 +142,78 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         inspect(request.home, lambda home: _read_home(home, request.db_path and locate(request.db_path)))
         or dict.fromkeys(_HOME)
     )
-    host["binary_sha256"] = read(request.binary, _checksum) if request.binary else None
+    host["binary_sha256"] = as_account.with_rights_for(request.binary, account, _checksum) if request.binary else None
     host["raft_dir_entries"] = inspect(request.raft_dir, _list_directory)
     if request.role:
-        node, raft_dir = request.node, str(request.raft_dir)
-        has_binary = host["binary_sha256"] is not None and host["binary_sha256"] == node.get("binary_sha256")
-        if request.role == "joiner":
-            directories = new_member.directory_refusals(node, raft_dir, account)
-            files = new_member.file_refusals(node, account, has_binary=has_binary)
-        else:
-            directories, files = new_member.sequencer_refusals(node, raft_dir, account), []
-        host["refused_directories"] = [refusal._asdict() for refusal in directories]
-        host["refused_files"] = [refusal._asdict() for refusal in files]
+        host.update(_find_refusals(request, account, host["binary_sha256"]))
     if errors and not host.get("refused_directories"):  # the refusals already give the reason
         raise errors[0]
     if request.node.get("home") and installed["findmnt"]:
         host["secret_storage"] = secret_storage.read(request.node, run=run)
-    host["sealed"] = _is_sealed(request)
-    host["half_copies"] = sorted(list_directories(join(request.state_dir, request.unit))) if request.unit else []
-    host["strays"] = None
-    if request.unit:
-        is_file = not (request.node.get("signer") or {}).get("kms")
-        host["strays"] = strays.find(request.unit, run=run, proc=proc, signer_is_file=is_file, reader=account)
+    host.update(_read_node_state(request, account, host["unit_pid"], run, proc))
     host["mode"] = _read_mode(request, host["unit_ours"])
-    pid = host["unit_pid"]
-    host["store_open"] = (
-        bool(open_files.find_holders([locate(request.db_path)], pids=[pid])) if request.db_path and pid else None
-    )
     host["execution"] = read_facts(request.execution_rpc) if request.execution_rpc else None
     host["client"] = _read_client(request) if request.client_unit else None
-    # Hosts compare secrets by an HMAC: without the run's key, a weak secret cannot be guessed from it.
+    return {**host, **_digest_secrets(request, account)}
+
+
+def _read_disks(request: HostQuery, run: Runner, *, has_findmnt: bool) -> dict[str, t.Any]:
+    on_disk = [path for path in (request.db_path, request.raft_dir) if path and has_findmnt]
+    return {
+        "free_bytes": disk.free_bytes(request.db_path) if request.db_path else None,
+        "raft_free_bytes": (
+            disk.free_bytes_if_separate(request.raft_dir, request.db_path)
+            if request.raft_dir and request.db_path
+            else None
+        ),
+        "fstypes": {path: disk.file_system_type(path, run) for path in on_disk},
+        "free_inodes": disk.free_inodes(request.db_path) if request.db_path else None,
+        "read_only": [path for path in _paths_to_write(request) if disk.is_mounted_with(path, os.ST_RDONLY)],
+        "no_exec": disk.is_mounted_with(request.binary, os.ST_NOEXEC) if request.binary else None,
+    }
+
+
+def _find_refusals(request: HostQuery, account: as_account.Account, binary_sha256: str | None) -> dict[str, t.Any]:
+    """Return the directories and files that a later stage would refuse to write."""
+    node, raft_dir = request.node, str(request.raft_dir)
+    has_binary = binary_sha256 is not None and binary_sha256 == node.get("binary_sha256")
+    if request.role == "joiner":
+        directories = new_member.directory_refusals(node, raft_dir, account)
+        files = new_member.file_refusals(node, account, has_binary=has_binary)
+    else:
+        directories, files = new_member.sequencer_refusals(node, raft_dir, account), []
+    return {
+        "refused_directories": [refusal._asdict() for refusal in directories],
+        "refused_files": [refusal._asdict() for refusal in files],
+    }
+
+
+def _read_node_state(
+    request: HostQuery, account: as_account.Account, pid: int | None, run: Runner, proc: TrustedPath
+) -> dict[str, t.Any]:
+    """Return what earlier runs have left on this host, and which nodes run on it."""
+    state: dict[str, t.Any] = {"sealed": _is_sealed(request), "half_copies": [], "strays": None, "store_open": None}
+    if request.unit:
+        state["half_copies"] = sorted(list_directories(join(request.state_dir, request.unit)))
+        is_file = not (request.node.get("signer") or {}).get("kms")
+        state["strays"] = strays.find(request.unit, run=run, proc=proc, signer_is_file=is_file, reader=account)
+    if request.db_path and pid:
+        state["store_open"] = bool(open_files.find_holders([locate(request.db_path)], pids=[pid]))
+    return state
+
+
+def _digest_secrets(request: HostQuery, account: as_account.Account) -> dict[str, t.Any]:
+    """Hosts compare secrets by an HMAC: without the run's key, a weak secret cannot be guessed from it."""
     key = (request.run_key or secrets.token_hex()).encode()
-    secret = read(request.jwt_file, _read_jwt) if request.jwt_file else None
-    host["jwt_mark"] = None if secret is None else _hmac(key, secret)
-    contents = {path: read(path, read_bytes) for path in request.environment_files}
-    host["environment_files"] = {path: None if data is None else _hmac(key, data) for path, data in contents.items()}
-    return host
+
+    def digest(path: str, read: t.Callable[[TrustedPath], bytes | None]) -> str | None:
+        content = as_account.with_rights_for(path, account, read)
+        return None if content is None else _hmac(key, content)
+
+    return {
+        "jwt_mark": digest(request.jwt_file, _read_jwt) if request.jwt_file else None,
+        "environment_files": {path: digest(path, read_bytes) for path in request.environment_files},
+    }
 
 
 def _existing_parent(path: str) -> str:

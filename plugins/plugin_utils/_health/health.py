@@ -10,13 +10,13 @@ import typing as t
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timezone
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason
 from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
-from .._run.members import quorum
 from .._run.registered import Result
 from .._run.results import UnreadableHost, failure_of
 from .._run.run import Run, cluster_suffix
@@ -122,10 +122,39 @@ def read_hosts(run: Run) -> Hosts:
 
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
-    migrate = typed_command()
-    blocks = production(hosts, migrate)
+    blocks = production(hosts, typed_command())
     problems = {name: member_problem(hosts, name) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
+    findings = _collect_findings(run, hosts, blocks, problems)
+    reasons = [finding.as_reason() for finding in findings]
+    state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
+    tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
+    newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
+    sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
+    if blocks.is_running and blocks.members:
+        spare = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
+        is_unknown = any(finding.id == "no-sudo" for finding in findings)
+        ending = "known to be in sync" if is_unknown else f"in sync, and {spare}"
+        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are {ending}.")
+    return {
+        "state": state,
+        "summary": " ".join(sentences),
+        "checked_at": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
+        "producer": blocks.producer,
+        "height": newest["height"] if newest else None,
+        "block_age_s": status_table.rounded_age_s(newest) if newest else None,
+        "raft_members": list(blocks.members),
+        "in_sync": in_sync,
+        "fault_tolerance": tolerance,
+        "reasons": reasons,
+        "members": _member_rows(run, hosts, reasons),
+    }
+
+
+def _collect_findings(
+    run: Run, hosts: Hosts, blocks: Production, problems: Mapping[str, Finding | None]
+) -> list[Finding]:
+    """Return all findings, worst first, without those that only follow from another."""
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
     is_leaderless = any(entry.id in ("no-quorum", "no-leader") for entry in blocks.findings)
     # While blocks are stranded, the guards kill one leader after another.
@@ -139,40 +168,21 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
             and problem.id not in consequences
             and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
-        *other_hosts(hosts, blocks.members, blocks.producer, migrate),
+        *other_hosts(hosts, blocks.members, blocks.producer, typed_command()),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
     if find_other_units(hosts.statuses):
         findings = [finding for finding in findings if finding.id in (WRONG_UNIT, "unknown-setting")]
-    findings.sort(key=lambda finding: list(_LABELS).index(finding.severity))
-    reasons = [finding.as_reason() for finding in findings]
-    state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
-    tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
-    newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
-    sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
-    if blocks.is_running and blocks.members:
-        spare = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
-        is_unknown = any(finding.id == "no-sudo" for finding in findings)
-        ending = "known to be in sync" if is_unknown else f"in sync, and {spare}"
-        sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are {ending}.")
+    return sorted(findings, key=lambda finding: list(_LABELS).index(finding.severity))
+
+
+def _member_rows(run: Run, hosts: Hosts, reasons: Sequence[Reason]) -> list[StatusRow]:
     rows = status_table.member_rows({name: hosts.statuses.get(name) or hosts.unread[name] for name in run.names})
     for row in rows:
         own = [entry for entry in reasons if entry["member"] == row["member"]]
         row["trouble"] = [entry["message"] for entry in own]
         row["restart_pending"] = any(entry["id"] == RESTART_PENDING for entry in own)
-    return {
-        "state": state,
-        "summary": " ".join(sentences),
-        "checked_at": datetime.now(timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ"),
-        "producer": blocks.producer,
-        "height": newest["height"] if newest else None,
-        "block_age_s": status_table.rounded_age_s(newest) if newest else None,
-        "raft_members": list(blocks.members),
-        "in_sync": in_sync,
-        "fault_tolerance": tolerance,
-        "reasons": reasons,
-        "members": rows,
-    }
+    return rows
 
 
 def _waits_for_leader(problem: Finding, status: Status | None) -> bool:

@@ -14,7 +14,7 @@ from pathlib import Path
 from jinja2 import Environment, FileSystemLoader
 
 from ...module_utils._types.profile import Profile
-from .._findings.finding import DOWN, as_sentence
+from .._findings.finding import DOWN, CheckTable, as_sentence
 from .._health.health import Health
 from .._health.protections import MissingProtection
 from .._health.summary import RunSummary
@@ -164,18 +164,9 @@ def report(
 ) -> Report:
     """Return the report of a run as plain data."""
     chain = decisions["chain"]
-    ends = {"cluster": decisions.get("cutover"), "single sequencer": decisions.get("rollback_outcome")}
-    handovers = [_handover(way, end) for way, end in ends.items() if end]
-    # A change of members creates a new cluster, so the run rolls back the old one first.
-    handovers.sort(key=lambda handover: handover["height"] or math.inf)
-    if handovers and "verify" in decisions:
-        # The receipt ends within a second of the handover. Verification has read later blocks.
-        handovers[-1]["blocks"] = {**handovers[-1]["blocks"], **decisions["verify"]["blocks"]}
+    handovers = _handovers(decisions)
     verified, preflight, drill = decisions.get("verify"), decisions.get("preflight"), decisions.get("drill")
     checked = [results for results in (preflight, verified) if results]
-    # The table of preflight and verify is shown with its reasons below.
-    tables = [results["table"] for results in checked]
-    failures = [text for stage in stages.all for text in stage.failures if text not in tables]
     has_failed = any(stage.failed for stage in stages.all)
     closing: RunSummary = decisions.get("health") or {"lines": [], "failure": ""}
     readings = (closing, verified, decisions.get("rollback_outcome"))
@@ -196,32 +187,54 @@ def report(
             "binary_sha256": profile["binary_sha256"] if profile else None,
         },
         "well": not has_failed,
-        "failures": failures,
+        "failures": _failures(stages, checked),
         "missing_protections": closing.get("missing_protections") or [],
         "handovers": handovers,
         "members": _members(chain, asked_last),
         "asked_last": bool(asked_last),
         "full_node_peers": verified["peers"] if verified else "",
-        "round_trips": {
-            name: {peer["peer"]: peer["max_ms"] for peer in peers}
-            for name, peers in (preflight["round_trips"] if preflight else {}).items()
-        },
+        "round_trips": _max_rtts(preflight) if preflight else {},
         "drill": drill["faults"] if drill else [],
         "drill_waits": drill["waits"] if drill else "",
         "plan": {key: value for key, value in (decisions.get("plan") or {}).items() if key not in ("changed", "about")},
         "verdicts": [result for results in checked for result in results["verdicts"]],
-        "stages": [
-            {
-                "name": stage.name,
-                "began_s": round(stage.began - stages.began, 1),
-                "seconds": round(stage.ended - stage.began, 1),
-                "changed": stage.changed,
-                "failed": bool(stage.failed),
-            }
-            for stage in stages.all
-        ],
+        "stages": _stage_reports(stages),
     }
     return visible_data(data)
+
+
+def _handovers(decisions: Decisions) -> list[HandoverReport]:
+    ends = {"cluster": decisions.get("cutover"), "single sequencer": decisions.get("rollback_outcome")}
+    handovers = [_handover(way, end) for way, end in ends.items() if end]
+    # A change of members creates a new cluster, so the run rolls back the old one first.
+    handovers.sort(key=lambda handover: handover["height"] or math.inf)
+    if handovers and "verify" in decisions:
+        # The receipt ends within a second of the handover. Verification has read later blocks.
+        handovers[-1]["blocks"] = {**handovers[-1]["blocks"], **decisions["verify"]["blocks"]}
+    return handovers
+
+
+def _failures(stages: Stages, checked: Sequence[CheckTable]) -> list[str]:
+    # The table of preflight and verify is shown with its reasons below.
+    tables = [results["table"] for results in checked]
+    return [text for stage in stages.all for text in stage.failures if text not in tables]
+
+
+def _max_rtts(preflight: Preflight) -> dict[str, dict[str, float | None]]:
+    return {name: {peer["peer"]: peer["max_ms"] for peer in peers} for name, peers in preflight["round_trips"].items()}
+
+
+def _stage_reports(stages: Stages) -> list[StageReport]:
+    return [
+        {
+            "name": stage.name,
+            "began_s": round(stage.began - stages.began, 1),
+            "seconds": round(stage.ended - stage.began, 1),
+            "changed": stage.changed,
+            "failed": bool(stage.failed),
+        }
+        for stage in stages.all
+    ]
 
 
 def _handover(way: str, ended: HandoverResult) -> HandoverReport:
