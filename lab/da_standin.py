@@ -104,11 +104,6 @@ class StandinDa:
                 if node.tokens:
                     node.tokens.pop(token, None)
 
-    def skip_auth(self, node: str = SHARED) -> None:
-        """Accept every request again, with any token or none."""
-        with self.state() as state:
-            state.nodes[node].tokens = None
-
     def set_balance(self, utia: int, node: str = SHARED) -> None:
         """Set the balance of the node's account. With 0, submissions fail. Submissions cost nothing."""
         with self.state() as state:

@@ -31,7 +31,6 @@ if t.TYPE_CHECKING:
 STOP_TIMEOUT_S = 600.0
 """Shutdown timeout of the client, the same as in its new unit."""
 _RPC_TIMEOUT_S = 60.0
-_STOPPED = ("inactive", "failed")
 
 
 def disable_restart(client: OldClient, *, run: Runner) -> None:
@@ -43,7 +42,7 @@ def disable_restart(client: OldClient, *, run: Runner) -> None:
 def into_unit(client: OldClient, *, run: Runner, clock: Clock = SYSTEM_CLOCK) -> None:
     """Stop the client's container, and wait until its unit responds with the same data."""
     home = client.home
-    if systemd.active_state(client.service, run=run) in _STOPPED:
+    if systemd.active_state(client.service, run=run) in systemd.STOPPED_STATES:
         for helper in client.helpers:
             old_process.kill(old_process.with_current_pids(helper.old), run=run, clock=clock)
         old_process.stop(old_process.with_current_pids(client.old), timeout=STOP_TIMEOUT_S, run=run, clock=clock)
@@ -81,7 +80,7 @@ def into_container(client: OldClient, run_id: str, *, run: Runner, clock: Clock 
 def _restore_data_directory(client: OldClient, run_id: str, run: Runner) -> None:
     """Stop the unit, and move the data directory back to the container's volume."""
     home = client.home
-    if systemd.active_state(client.service, run=run) not in _STOPPED:
+    if systemd.active_state(client.service, run=run) not in systemd.STOPPED_STATES:
         systemd.stop(client.service, timeout=STOP_TIMEOUT_S, run=run)
     is_moved = home.before != home.after and adopt_home.place(home) == adopt_home.AFTER
     tree.chown_tree(

@@ -45,7 +45,6 @@ _SLOW_START_S = 5.0
 _MAX_RESTARTS = 3
 # Failed starts of the old process after which an undo is aborted. Block production is stopped meanwhile.
 _MAX_FAILED_STARTS = 3
-_STOPPED = ("inactive", "failed")
 
 
 def mover_unit(unit: str) -> str:
@@ -195,7 +194,7 @@ class Move:
             adopt_home.move_to_unit(home)
             # A script in the terminal may have restarted the node before its home was moved.
             self._refuse_holders(home.after)
-        if is_first_run or systemd.active_state(adoption.service, run=self.run) in _STOPPED:
+        if is_first_run or systemd.active_state(adoption.service, run=self.run) in systemd.STOPPED_STATES:
             self._start_unit()
         downtime = self._wait_for_new_block(self.new_node, adoption.patience_s, self._detect_crash_loop)
         self._enable_unit()
@@ -280,7 +279,7 @@ class Move:
     def _keep_unit(self, reason: str) -> None:
         """Abort the rollback and continue with the unit. Move the home to it again if necessary."""
         adoption = self.adoption
-        if systemd.active_state(adoption.service, run=self.run) in _STOPPED:
+        if systemd.active_state(adoption.service, run=self.run) in systemd.STOPPED_STATES:
             if adopt_home.place(adoption.home) == adopt_home.BEFORE:
                 old_process.disable_restart(adoption.old, run=self.run)
                 if adoption.client:

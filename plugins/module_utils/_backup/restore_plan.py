@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import contextlib
-import fcntl
 import json
 import os
 import typing as t
@@ -16,10 +15,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from .._member import mode
 from .._member.member import Client, Member
 from .._system.files import make_dirs, read_bytes, write_atomic
+from .._system.lock import wait_for_flock
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.procfs import boot_id
 from .._system.trusted_path import TrustedPath, join
-from .._system.wait import wait_until
 from .._types.mode import Mode
 from .manifest import BackupError
 
@@ -114,7 +113,7 @@ def read_record(plan: Plan) -> Record | None:
     if record is None:
         is_foreign = plan.mode != mode.ABSENT or number != 0
     elif plan.mode == Mode.SINGLE:
-        is_foreign = record[:2] != wanted[:2] or number != plan.cluster
+        is_foreign = (record.backup_id, record.chain) != (wanted.backup_id, wanted.chain) or number != plan.cluster
     else:
         # Until it produces blocks, another backup of the same chain can replace the first. A home is the only copy.
         is_replaceable = bool(record.backup_id) == bool(plan.backup_id) and record.chain == wanted.chain
@@ -141,15 +140,8 @@ def locked(plan: Plan) -> Iterator[Record]:
     """Yield the record. A step of a killed controller keeps running on the host, so wait for it first."""
     make_dirs(plan.member.state, mode=0o700)
     descriptor = os.open(plan.member.state, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-
-    def try_lock() -> bool:
-        with contextlib.suppress(BlockingIOError):
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-            return True
-        return False
-
     try:
-        if not wait_until(try_lock, bool, timeout=_LOCK_TIMEOUT_S, interval=0.5).ok:
+        if not wait_for_flock(descriptor, _LOCK_TIMEOUT_S):
             raise BackupError("An earlier restore is still copying data on this host. Run again later")
         yield read_record(plan) or new_record(plan)
     finally:

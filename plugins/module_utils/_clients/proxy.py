@@ -55,7 +55,7 @@ def _list_client_ports(
     if member.profile["execution"]:
         pid = client.pid if client else 0
     else:
-        pid = _main_pid(member.service)
+        pid = systemd.read_main_pid(member.service)
         pid = (node_process(pid) or pid) if pid else 0
     sockets, address = listening_sockets_of(pid) if pid else [], member.me["address"]
     ports: list[ClientPort] = []
@@ -98,10 +98,6 @@ def _find_host_problem(member: Member, installed: Proxy | None) -> str | None:
 def _is_taken(address: str, port: int) -> bool:
     sockets = (sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == port)
     return any(sock.ip.is_unspecified or str(sock.ip) == address for sock in sockets)
-
-
-def _main_pid(service: str) -> int:
-    return int(systemd.show(service, ["MainPID"]).get("MainPID") or 0)
 
 
 def _read_version() -> tuple[int, ...]:
@@ -180,7 +176,7 @@ def _load_config(unit: str, service: str) -> None:
     if (result := run(["haproxy", "-c", "-f", proxy_files.config_path(unit)])).rc != 0:
         raise HaError(f"HAProxy rejects {proxy_files.config_path(unit)}: {printable(result.stderr, 600)}")
     systemd.enable(service)
-    master = _main_pid(service)
+    master = systemd.read_main_pid(service)
     if not master:
         try:
             systemd.start(service)

@@ -209,7 +209,7 @@ def _port_conflicts(source: Source, run: Runner) -> Iterator[Refusal]:
     if not sockets:
         return
     units = [source.unit, *(helper.unit for helper in source.helpers)]
-    own_pids = [systemd.show(f"{unit}.service", ["MainPID"], run=run).get("MainPID") or "0" for unit in units]
+    own_pids = [systemd.read_main_pid(f"{unit}.service", run=run) for unit in units]
     own_ports = {sock.port for pid in own_pids for sock in listening_sockets_of(pid)}
     listeners = find_listeners(sockets)
     for port in sorted(sockets.keys() - own_ports):

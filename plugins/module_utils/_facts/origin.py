@@ -25,7 +25,7 @@ from .._system.json_text import parse_json
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import PROC, credentials, executable, stat_fields
-from .._system.systemd import show
+from .._system.systemd import read_main_pid
 from .._system.trusted_path import TrustedPath, join
 
 # How a node was started.
@@ -341,7 +341,7 @@ def _kind(cgroup: Cgroup, ancestors: Sequence[Process]) -> tuple[str, str | None
 
 def _main_pid(unit: str, run: Runner) -> int | None:
     try:
-        return int(show(unit, ["MainPID"], run=run).get("MainPID") or 0) or None
+        return read_main_pid(unit, run=run) or None
     except HaError:
         return None
 

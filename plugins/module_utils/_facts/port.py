@@ -24,7 +24,7 @@ from .._system.paths import CONFIG_DIR, MODE_FILES, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
-from .._system.systemd import TransientUnit, launch, log_summary, show, stop_and_reset
+from .._system.systemd import TransientUnit, launch, log_summary, read_main_pid, show, stop_and_reset
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
@@ -155,10 +155,10 @@ def listen(
 def find_probe_ports(*, run: Runner = _run) -> set[int]:
     """Return the ports that ``listen`` has open."""
     try:
-        pid = show(UNIT, ["MainPID"], run=run).get("MainPID") or "0"
+        pid = read_main_pid(UNIT, run=run)
     except HaError:  # a host without systemd
         return set()
-    return set() if pid == "0" else {sock.port for sock in listening_sockets_of(pid)}
+    return {sock.port for sock in listening_sockets_of(pid)} if pid else set()
 
 
 def close(*, run: Runner = _run) -> bool:

@@ -36,7 +36,7 @@ from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets_of
-from .._system.systemd import active_state, show
+from .._system.systemd import STOPPED_STATES, active_state, read_main_pid, show
 from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
@@ -107,17 +107,17 @@ def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
 
     Before a migration the sequencer may not run in a unit. In that case the block producer outside the unit is used.
     """
-    pid = show(f"{query.unit}.service", ["MainPID"], run=run).get("MainPID") or "0"
-    pid = str(node_process(int(pid)) or pid) if pid != "0" else pid
+    pid = read_main_pid(f"{query.unit}.service", run=run)
+    pid = (node_process(pid) or pid) if pid else 0
     published: list[str] = []
-    if pid == "0" and detect(CONFIG_DIR, str(query.unit), exists=False) == ABSENT:
+    if not pid and detect(CONFIG_DIR, str(query.unit), exists=False) == ABSENT:
         nodes = [node for node in strays.find(str(query.unit), run=run) if node["origin"]]
-        pid = str(nodes[0]["pid"]) if nodes else "0"
+        pid = nodes[0]["pid"] if nodes else 0
         published = strays.published_addresses(nodes[0]) if nodes else []
     loopback: list[str] = []
     external: list[str] = []
     wildcard: list[str] = []
-    for listener in listening_sockets_of(pid) if pid != "0" else []:
+    for listener in listening_sockets_of(pid) if pid else []:
         if listener.ip.is_unspecified:
             wildcard.append(f"127.0.0.1:{listener.port}")
         else:
@@ -331,7 +331,7 @@ def _wait_for_height(query: StatusQuery, height: int, run: Runner) -> None:
             address = query.rpc_address or find_addresses(query, run=run).rpc_address
             if address:
                 return bool(NodeClient(address, timeout=query.timeout).state()["height"] >= height)
-        return active_state(f"{query.unit}.service", run=run) in ("inactive", "failed")
+        return active_state(f"{query.unit}.service", run=run) in STOPPED_STATES
 
     if height:
         wait_until(is_settled, bool, timeout=query.store_timeout or 0, interval=_POLL_INTERVAL_S)

@@ -36,7 +36,6 @@ if t.TYPE_CHECKING:
 
 POLL_INTERVAL_S = 0.005
 HALTED = "full node halted successfully"
-STOPPED = ("inactive", "failed")
 
 
 class NodeError(HaError):
@@ -160,7 +159,7 @@ class NodeUnit:
     def stop_problem(self, facts: dict[str, str] | None = None) -> str:
         """Return what is still running, the unit or a process that has the store open, or an empty string."""
         facts = facts or self.facts()
-        if facts.get("ActiveState") not in STOPPED or facts.get("MainPID", "0") != "0":
+        if facts.get("ActiveState") not in systemd.STOPPED_STATES or facts.get("MainPID", "0") != "0":
             return (
                 f"{self.settings.service} should be stopped, but is {facts.get('ActiveState')} "
                 f"({facts.get('SubState')})"
@@ -218,7 +217,7 @@ class _Listener(t.NamedTuple):
 def free_the_ports(settings: Settings, *, run: Runner = _run) -> list[dict[str, t.Any]]:
     """Kill the processes that have taken the stopped node's addresses in the meantime (see ``end_listeners``)."""
     taken_addresses = [address for address in (*settings.listen, settings.raft_address) if not _is_free(address)]
-    if not taken_addresses or systemd.active_state(settings.service, run=run) not in STOPPED:
+    if not taken_addresses or systemd.active_state(settings.service, run=run) not in systemd.STOPPED_STATES:
         return []
     return [process for address in taken_addresses for process in end_listeners(address, settings, run=run)]
 
@@ -262,7 +261,7 @@ def _is_of_a_service(listener: _Listener, run: Runner) -> bool:
         return True  # a socket unit; systemd has the node's account if the node runs as root
     if listener.is_container or not listener.unit.endswith(".service"):
         return listener.is_container
-    main_pid = systemd.show(listener.unit, ["MainPID"], run=run).get("MainPID", "0")
+    main_pid = systemd.read_main_pid(listener.unit, run=run)
     try:
         return os.stat(f"/proc/{main_pid}").st_uid == listener.uid
     except OSError:

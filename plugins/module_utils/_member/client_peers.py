@@ -39,7 +39,7 @@ class Peers(t.NamedTuple):
 
     def needs_restart(self, run: Runner = _run) -> bool:
         """Return whether the client is running with other peer settings."""
-        pid = int(systemd.show(f"{self.client_unit}.service", ["MainPID"], run=run).get("MainPID") or 0)
+        pid = systemd.read_main_pid(f"{self.client_unit}.service", run=run)
         return pid > 0 and read_variable(pid, VERSION_VARIABLE) != self.version
 
     def is_connected_to_all(self, address: str) -> bool:

@@ -43,7 +43,7 @@ def read_da_settings(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> DaSetti
 def read_proxy_variables(unit: str) -> dict[str, str | None]:
     """Return those of the running node, nothing if it is stopped. Its account cannot read the environment files."""
     try:
-        pid = int(systemd.show(f"{unit}.service", ["MainPID"]).get("MainPID") or 0)
+        pid = systemd.read_main_pid(f"{unit}.service")
     except HaError:
         return {}
     return {name: read_variable(pid, name) for name in VARIABLES} if pid else {}

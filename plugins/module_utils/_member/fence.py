@@ -46,7 +46,7 @@ def lift(unit: str, config_dir: TrustedPath, run_dir: TrustedPath, *, run: Runne
     fence = fence_path(unit, run_dir)
     if not os.path.exists(fence):
         return []
-    if systemd.active_state(handover_unit(unit), run=run) not in ("inactive", "failed"):
+    if systemd.active_state(handover_unit(unit), run=run) not in systemd.STOPPED_STATES:
         raise FenceError(
             f"The fence file {fence} keeps {unit}.service stopped during a handover. Run the playbook again when the "
             "handover has ended"

@@ -34,7 +34,7 @@ def set_maintenance(unit: str, wanted: Maintenance, *, check: bool) -> bool:
     """Stop this host's node and block its start, or allow the start again. Return whether anything changed."""
     service, path = f"{unit}.service", drop_in_path(unit)
     state = systemd.show(service, ["ActiveState", "DropInPaths"])
-    must_stop = wanted["is_on"] and state.get("ActiveState") not in ("inactive", "failed")
+    must_stop = wanted["is_on"] and state.get("ActiveState") not in systemd.STOPPED_STATES
     is_loaded = os.path.basename(path) in state.get("DropInPaths", "")
     is_changed = must_stop or read_maintenance(unit) != wanted or is_loaded != wanted["is_on"]
     if check or not is_changed:

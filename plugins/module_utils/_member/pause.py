@@ -94,7 +94,7 @@ def _resume_command(unit: str, client: Client | None) -> list[str]:
 
 def is_outdated(client: Client, *, run: Runner = _run) -> bool:
     """Return whether the client is still running a binary that has been replaced."""
-    return is_replaced(systemd.show(client.service, ["MainPID"], run=run).get("MainPID") or 0)
+    return is_replaced(systemd.read_main_pid(client.service, run=run))
 
 
 def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
@@ -125,7 +125,7 @@ def start_client(client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CL
 def _require_running(client: Client, restarts_before: int, run: Runner) -> None:
     state = systemd.active_state(client.service, run=run)
     restarts = systemd.restart_count(client.service, run=run) - restarts_before
-    if state in ("inactive", "failed") or restarts >= _MAX_RESTARTS:
+    if state in systemd.STOPPED_STATES or restarts >= _MAX_RESTARTS:
         raise UnitError(
             f"{client.service} exits after each start: {systemd.last_exit_summary(client.service, run=run)}"
         )

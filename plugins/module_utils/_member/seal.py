@@ -73,15 +73,15 @@ def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
 
 def newest_block(state_dir: TrustedPath, unit: str) -> int:
     """Return the newest block in the Raft files of this member, which must be stopped or out of its cluster."""
-    return as_account.with_account(*_locate_log(state_dir, unit), raft_snapshots.newest_block)
+    return as_account.with_account(*locate_log(state_dir, unit), raft_snapshots.newest_block)
 
 
 def highest_block(state_dir: TrustedPath, unit: str) -> raft_snapshots.Proof:
     """Return the highest block in the Raft files of this member, which may be running; 0 if it never had one."""
-    return raft_snapshots.Proof(*as_account.with_account(*_locate_log(state_dir, unit), raft_snapshots.highest_block))
+    return raft_snapshots.Proof(*as_account.with_account(*locate_log(state_dir, unit), raft_snapshots.highest_block))
 
 
-def _locate_log(state_dir: TrustedPath, unit: str) -> tuple[as_account.Account, str]:
+def locate_log(state_dir: TrustedPath, unit: str) -> tuple[as_account.Account, str]:
     """Return the account that may read the Raft log, and the log's path."""
     path = record_path(state_dir, unit)
     try:

@@ -18,7 +18,6 @@ if t.TYPE_CHECKING:
     from .._member.member import Member
     from .._system.process import Runner
 
-KINDS = ("stopped", "killed", "frozen", "cut off")
 _FAULT_DURATION_S = 10
 
 

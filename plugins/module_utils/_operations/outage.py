@@ -9,7 +9,6 @@ This needs only the name of the unit, because the host that is down may be the s
 
 from __future__ import annotations
 
-import json
 import os
 import typing as t
 from collections.abc import Iterator
@@ -19,19 +18,15 @@ from .._member import mode as _mode
 from .._member.incomplete_copy import checkpoint_service, marker_path
 from .._member.maintenance import drop_in_path
 from .._member.raft_record import highest_indexes
-from .._member.seal import record_path
+from .._member.seal import SealError, locate_log
 from .._node.raft_snapshots import last_index
-from .._node.raft_store import LOG
 from .._system import systemd
-from .._system.as_account import Account, with_account
-from .._system.files import read_bytes
+from .._system.as_account import with_account
 from .._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, fence_path
 from .._system.playbook import playbook_command
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
-
-_STOPPED = ("inactive", "failed")
 
 
 def report(
@@ -47,7 +42,7 @@ def report(
     exists = facts.get("LoadState") != "not-found"
     return {
         "mode": _mode.detect(config_dir, unit, exists=exists, state_dir=state_dir),
-        "runs": facts.get("ActiveState") not in _STOPPED,
+        "runs": facts.get("ActiveState") not in systemd.STOPPED_STATES,
         "cluster": _mode.cluster_number(unit, state_dir=state_dir),
         "log": _last_raft_index(unit, state_dir),
         "recorded": highest_indexes(unit),
@@ -58,9 +53,8 @@ def report(
 def _last_raft_index(unit: str, state_dir: TrustedPath) -> int:
     """Return the last index of the Raft log or its snapshot, 0 if the log is missing or has only the membership."""
     try:
-        record = json.loads(read_bytes(record_path(state_dir, unit)) or b"")
-        log, owner = os.path.join(record["raft_dir"], LOG), Account(*record["owner"])
-    except (ValueError, KeyError, TypeError):
+        owner, log = locate_log(state_dir, unit)
+    except SealError:
         return 0
     index = with_account(owner, log, last_index)
     return index if index > 1 else 0
@@ -75,5 +69,5 @@ def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, ru
         yield "an unfinished handover"
     if os.path.exists(marker_path(state)):
         yield "an incomplete copy of its block store"
-    if systemd.active_state(checkpoint_service(unit), run=run) not in _STOPPED:
+    if systemd.active_state(checkpoint_service(unit), run=run) not in systemd.STOPPED_STATES:
         yield "a block store checkpoint in progress"

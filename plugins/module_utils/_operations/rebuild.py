@@ -12,7 +12,7 @@ import typing as t
 from .._member import incomplete_copy, mode
 from .._member.isolated_node import data_in_home
 from .._member.store import member_path
-from .._node.rpc import NodeClient, RpcError
+from .._node.rpc import NodeClient
 from .._system import disk, files, journal, systemd
 from .._system.as_account import with_account
 from .._system.errors import HaError
@@ -21,6 +21,7 @@ from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join, parent, resolve, with_suffix
 from .._types.mode import Mode
+from .election import is_leader
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -61,7 +62,7 @@ def move_data_aside(
     directories = (member.raft_dir, store)
     suffix = f".before-rebuild-{member.run}"
     _require_movable(member, owner, directories, check)
-    if _is_leader(client or NodeClient(member.profile["rpc_address"])):
+    if is_leader(client or NodeClient(member.profile["rpc_address"])):
         raise RebuildError(f"{member.name} has just become the leader. Nothing was changed. Run the command again.")
     if check:
         return MoveResult({path: path + suffix for path in directories}, True)
@@ -128,10 +129,3 @@ def _replace_with_empty(path: TrustedPath, suffix: str) -> dict[str, str]:
 
 def _has_files(directory: TrustedPath) -> bool:
     return os.path.isdir(directory) and bool(os.listdir(directory))
-
-
-def _is_leader(node: NodeClient) -> bool:
-    try:
-        return bool((node.raft_node() or {}).get("is_leader"))
-    except RpcError:
-        return False

@@ -15,6 +15,7 @@ from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
 from .._member.drain import drain_clients, plan_drain
 from .._member.member import Client
 from .._member.mode import current, restart_reason
+from .._node.quorum import quorum
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
@@ -71,7 +72,7 @@ def wait_for_peers_in_sync(member: Member, clock: Clock) -> list[int]:
     the previous round. Those in ``members_down`` are skipped, if the rest are a quorum.
     """
     peer_count, size = len(_expected_peers(member)), len(member.others) + 1
-    if peer_count <= size // 2:
+    if peer_count < quorum(size):
         raise RestartError(
             f"{member.name} was not restarted: without it, only {peer_count} of {size} members would be up, which is "
             "no quorum. Repair the other members first."

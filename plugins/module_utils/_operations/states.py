@@ -433,7 +433,7 @@ def uninstall(member: Member, check: bool) -> StateResult:
     from .store_link import unlink_store
 
     changes, directory = [*clean_up_after_cluster(member, check).changes], join(member.config_dir, member.unit)
-    if systemd.active_state(member.service) not in ("inactive", "failed"):
+    if systemd.active_state(member.service) not in systemd.STOPPED_STATES:
         changes.append(f"stop {member.service}")
         if not check:
             systemd.disable(member.service)

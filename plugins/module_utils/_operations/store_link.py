@@ -153,8 +153,8 @@ def _store(member: Member) -> Store:
 def _modes_using_old_path(member: Member, run: Runner) -> list[str]:
     """Return the mode of the running node if it was started with the operator's path of the store."""
     mode = _mode.detect(member.config_dir, member.unit, exists=True)
-    pid = systemd.show(member.service, ["MainPID"], run=run).get("MainPID", "0")
-    arguments = (read_bytes(join(PROC, str(pid), "cmdline")) or b"").split(b"\0") if pid != "0" else []
+    pid = systemd.read_main_pid(member.service, run=run)
+    arguments = (read_bytes(join(PROC, str(pid), "cmdline")) or b"").split(b"\0") if pid else []
     own = member_path(str(member.profile["db_path"])).encode()
     return [mode] if arguments and not any(argument.endswith(own) for argument in arguments) else []
 

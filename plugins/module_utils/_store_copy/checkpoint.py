@@ -42,7 +42,6 @@ from .._types.copy_stop import StopPolicy
 from .archive import CHECKPOINT_DIR, FILE_LIST, Directory, StoreError, is_kept
 from .progress import ProgressMonitor
 
-_STOPPED = ("inactive", "failed")
 # Margin for timestamps: those of files lag by up to 10 ms, and the clock may be adjusted.
 _MARGIN_NS = 2 * 10**9
 # Timeouts for the copy before the stop, and for the node's start after it.
@@ -259,7 +258,7 @@ def _copy_while_stopped(stores: Sequence[Directory], since: int, deadline: float
     for store in stores:
         timeout = deadline - time.monotonic()
         as_account.as_account(store.account, functools.partial(_copy_changed, store, since, timeout), limit=timeout)
-    if stopped["ActiveState"] not in _STOPPED or systemd.show(service, properties, run=run) != stopped:
+    if stopped["ActiveState"] not in systemd.STOPPED_STATES or systemd.show(service, properties, run=run) != stopped:
         raise StoreError(
             f"{service} was running during the checkpoint, so the copy may be inconsistent. Run the playbook again."
         )

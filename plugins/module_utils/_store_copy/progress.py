@@ -14,6 +14,7 @@ import threading
 import typing as t
 
 from .._facts.raft_reference import query_peers
+from .._node.quorum import quorum
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 if t.TYPE_CHECKING:
@@ -30,7 +31,7 @@ class ProgressMonitor:
 
     def __init__(self, peers: Mapping[str, str], block_interval_s: float, clock: Clock = SYSTEM_CLOCK) -> None:
         self._peers, self._clock = peers, clock
-        self._quorum = (len(peers) + 1) // 2 + 1
+        self._quorum = quorum(len(peers) + 1)
         self._stall_timeout_s = _STALL_TIMEOUT_S + 2 * block_interval_s
         self._term = self._index = 0
         self._quorum_at = self._block_at = clock.monotonic()

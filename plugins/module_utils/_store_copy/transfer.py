@@ -41,7 +41,6 @@ from . import archive, listener
 from .archive import CHECKPOINT_DIR, Directory, StoreError
 
 RUN_DIR = TrustedPath("/run")
-_STOPPED = ("inactive", "failed")
 # tar's exit code if files changed or vanished while it read them.
 _TAR_FILES_CHANGED = 1
 # Timeout for finishing the writes after all data has been received.
@@ -145,7 +144,7 @@ def serve(
         return False
 
     def has_stopped() -> bool:
-        return systemd.active_state(service, run=run) in _STOPPED
+        return systemd.active_state(service, run=run) in systemd.STOPPED_STATES
 
     wait_until(lambda: responds() or has_stopped(), bool, timeout=10, interval=0.05, clock=clock)
     if not responds():
@@ -303,7 +302,7 @@ def copy(
 
 def _require_stopped(directory: Directory, run: Runner) -> None:
     service = f"{directory.unit}.service"
-    if systemd.active_state(service, run=run) not in _STOPPED:
+    if systemd.active_state(service, run=run) not in systemd.STOPPED_STATES:
         raise StoreError(f"Cannot write the chain data while {service} is running. Run the playbook again.")
 
 

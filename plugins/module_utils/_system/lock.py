@@ -156,15 +156,8 @@ def _flock(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
     except OSError as exc:
         raise LockError(f"{flock_path} cannot be opened: {exc.strerror}") from exc
 
-    def try_lock() -> bool:
-        try:
-            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            return False
-        return True
-
     try:
-        if not wait_until(try_lock, bool, timeout=_FLOCK_TIMEOUT_S, interval=0.05, clock=clock).ok:
+        if not wait_for_flock(fd, _FLOCK_TIMEOUT_S, clock):
             raise LockError(
                 f"Another process still holds {flock_path} after {_FLOCK_TIMEOUT_S} s. Find it with "
                 f"'fuser {flock_path}', stop it, and run the playbook again"
@@ -172,3 +165,16 @@ def _flock(path: TrustedPath, clock: Clock = SYSTEM_CLOCK) -> Iterator[None]:
         yield
     finally:
         os.close(fd)
+
+
+def wait_for_flock(fd: int, timeout_s: float, clock: Clock = SYSTEM_CLOCK) -> bool:
+    """Take an exclusive flock(2); return False on timeout."""
+
+    def try_lock() -> bool:
+        try:
+            fcntl.flock(fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return False
+        return True
+
+    return wait_until(try_lock, bool, timeout=timeout_s, interval=0.05, clock=clock).ok

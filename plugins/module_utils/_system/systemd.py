@@ -20,6 +20,7 @@ from .unit_writer import transient_command, transient_properties
 
 # systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5
+STOPPED_STATES = ("inactive", "failed")
 BOOTED = "/run/systemd/system"
 """Exists only if systemd is the init system (sd_booted(3))."""
 
@@ -70,6 +71,11 @@ def all_properties(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
 def active_state(unit: str, *, run: Runner = _run) -> str:
     """Return ``active``, ``activating``, ``deactivating``, ``inactive`` or ``failed``."""
     return show(unit, ["ActiveState"], run=run).get("ActiveState", "inactive")
+
+
+def read_main_pid(unit: str, *, run: Runner = _run) -> int:
+    """Return the ID of a unit's main process, 0 if it has none."""
+    return int(show(unit, ["MainPID"], run=run).get("MainPID") or 0)
 
 
 def start(*units: str, timeout: float = 90, run: Runner = _run) -> None:
@@ -163,7 +169,7 @@ def launch(transient: TransientUnit, *, wait: bool = False, run: Runner = _run) 
     process dies. Pass its input and output through files: ``systemd-run --pipe`` sends descriptors to PID 1, and the
     SELinux policy of RHEL does not let PID 1 receive them.
     """
-    if active_state(transient.unit, run=run) not in ("inactive", "failed"):
+    if active_state(transient.unit, run=run) not in STOPPED_STATES:
         stop(transient.unit, run=run)
     reset_failed(transient.unit, run=run)
     settings = {"Type": "exec", "RuntimeMaxSec": str(transient.limit), **transient.properties}
@@ -208,7 +214,7 @@ def run_after(unit: str, seconds: int, argv: Sequence[str], *, run: Runner = _ru
 
 def stop_and_reset(unit: str, *, timeout: float = 60, run: Runner = _run) -> None:
     """Stop the unit if it is running, and reset its failed state. The unit need not exist."""
-    if active_state(unit, run=run) not in ("inactive", "failed"):
+    if active_state(unit, run=run) not in STOPPED_STATES:
         stop(unit, timeout=timeout, run=run)
     reset_failed(unit, run=run)
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._system.systemd import STOPPED_STATES
 from ...module_utils._types.mode import Mode
 from .._clients.hosts import list_parts
 from .._config.dependencies import block_timeout_s
@@ -64,7 +65,7 @@ def joiners_without_data(run: Run) -> list[MemberFacts]:
     following = [
         name
         for name, profile in run.profiles.items()
-        if profile["mode"] == Mode.FOLLOWER and profile["active_state"] not in ("inactive", "failed")
+        if profile["mode"] == Mode.FOLLOWER and profile["active_state"] not in STOPPED_STATES
     ]
     wanted = [name for name in run.chain["joining"] if name not in following]
     return [member for member in run.chain["cluster"]["members"] if member["name"] in wanted]

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
@@ -20,7 +21,7 @@ from .._health.in_sync import REPLACE_HINT
 from .._run.actions import Absence, select_actions
 from .._run.chain import ChainFacts
 from .._run.maintenance import in_maintenance, refusal
-from .._run.members import Host, quorum
+from .._run.members import Host
 from .._run.run import Run
 
 

@@ -12,6 +12,7 @@ from collections.abc import Set as AbstractSet
 from datetime import datetime, timezone
 
 from ...module_utils._member.member import profile_of
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import join_address
 from ...module_utils._types.mode import Mode
@@ -126,7 +127,7 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
         "down": [],
         "outdated": None,
         "outage": False,
-        "lacks_quorum": len([host for host in hosts.values() if host.is_running]) < _members.quorum(len(run.names)),
+        "lacks_quorum": len([host for host in hosts.values() if host.is_running]) < quorum(len(run.names)),
         "hosts_without_config": [name for name, mode in modes.items() if mode == Mode.LOST],
         "missing": [],
         "membership_differences": [],
@@ -223,7 +224,7 @@ def cluster(run: Run, number: int) -> Cluster:
         "port": port,
         "handover_port": first + number % 2,
         "raft_dir": f"{raft_dir}{suffix}",
-        "quorum": _members.quorum(len(run.names)),
+        "quorum": quorum(len(run.names)),
         "members": [
             {
                 "name": name,

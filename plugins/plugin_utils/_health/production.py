@@ -9,13 +9,13 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_sudo_error
 from .._run.maintenance import list_in_maintenance
-from .._run.members import quorum
 from .._run.results import UnreadableHost
 from .._run.running_nodes import MAX_CLOCK_OFFSET_S, block_age_s, has_recent_block, is_aggregator, profiles_of
 from . import stranded_blocks

@@ -12,8 +12,8 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._types.status import Status
-from .._run.members import quorum
 
 MANUAL = "docs/troubleshoot/outage.md#blocks-missing-from-every-store"
 

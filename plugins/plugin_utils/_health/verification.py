@@ -9,11 +9,11 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Mapping, Sequence
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._types.status import LastBlock, Receipt, Status
 from .._findings.finding import CheckTable, Finding, format_table, is_blocked, sort_by_severity
 from .._run.chain import Statistics, StatusRow
 from .._run.maintenance import in_maintenance
-from .._run.members import quorum
 from .._run.registered import Result
 from .._run.results import only_readable
 from .._run.run import Run

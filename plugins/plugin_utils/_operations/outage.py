@@ -14,8 +14,8 @@ import types
 import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
-from .._run.members import quorum
 from .._run.registered import Result
 from .._run.run import Run, cluster_suffix
 from .._run.vault import Verbatim

@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._node.lag import max_lag
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import LastBlock, Status
@@ -30,7 +31,6 @@ from .._health.stranded_blocks import (
 from .._health.verification import recorded_last_block
 from .._plan.approval import check_start
 from .._plan.downtime import TO_SINGLE, describe_expected
-from .._run.members import quorum
 from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run

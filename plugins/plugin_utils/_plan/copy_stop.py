@@ -8,10 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Collection
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.copy_stop import MAX_STOP_S, StopPolicy, default_limit_s
 from ...module_utils._types.mode import Mode
-from .._run.members import quorum
 from .._run.run import Run
 
 

@@ -15,6 +15,7 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._node.flags import mask_arguments, mask_settings
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from ...module_utils._types.profile import Profile
@@ -23,7 +24,6 @@ from .._config.secret_files import secret_files
 from .._findings.typed_command import typed_command
 from .._preflight.evidence import size
 from .._run.chain import MemberFacts
-from .._run.members import quorum
 from .._run.running_nodes import is_lazy
 from .downtime import CHECKPOINT, TO_CLUSTER, TO_CLUSTER_UNLOGGED, TO_SINGLE, Downtime, expected_downtime
 

@@ -10,9 +10,9 @@ import typing as t
 from collections.abc import Iterator
 from itertools import permutations
 
+from ...module_utils._node.quorum import quorum
 from .._config.timings import SEND, TimingError, block_time_in, duration_ms, first_poll_ms
 from .._findings.finding import WARN, Finding, declare_rule
-from .._run.members import quorum
 from .evidence import Evidence, raft_timings
 
 _COMMITS_PER_BLOCK = 3

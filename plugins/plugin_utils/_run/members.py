@@ -15,6 +15,7 @@ import typing as t
 from collections.abc import Mapping, Sequence
 from types import MappingProxyType
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import split_address
 from ...module_utils._types.mode import Mode
@@ -227,11 +228,6 @@ def group_by_mode(hosts: Mapping[str, Host], sequencer: str, members: Sequence[M
         if name != sequencer and host.mode == Mode.FOLLOWER and ids.get(name) in membership
     ]
     return MembersByMode(raft_members, waiting, max(0, len(membership) - len(raft_members) - len(waiting)))
-
-
-def quorum(members: int) -> int:
-    """Return how many members of a cluster of this size are needed to elect a leader and produce blocks."""
-    return members // 2 + 1
 
 
 def membership_change_error(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
