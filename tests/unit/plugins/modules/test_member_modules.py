@@ -65,7 +65,7 @@ def systemctl_calls(tmp_path: Path) -> list[str]:
     """Return the systemctl calls, without read-only queries."""
     path = tmp_path / "asked"
     lines = path.read_text().splitlines() if path.exists() else []
-    return [line for line in lines if not line.startswith("show")]
+    return [line for line in lines if not line.startswith(("show", "--version"))]
 
 
 @pytest.fixture
