@@ -74,7 +74,6 @@ def run_decision(about: str, hosts: dict[str, dict[str, t.Any]], **variables: t.
     names = variables.get("groups", GROUPS)["evnode_members"]
     hostvars = {name: {"ansible_host": f"10.0.0.{name[-1]}", **hosts.get(name, {})} for name in names}
     given = {"groups": GROUPS, "hostvars": hostvars, "ansible_run_tags": ["all"], "ansible_skip_tags": [], **variables}
-    about = {"verify": "verify_cluster", "cutover": "cutover_outcome"}.get(about, about)
     passed = {"about": about, **ARGUMENTS.get(about, {})}
     native = NativeEnvironment(undefined=ChainableUndefined)  # as Ansible's own templates
     passed["values"] = {

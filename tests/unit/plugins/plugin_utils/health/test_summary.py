@@ -22,7 +22,7 @@ def test_the_closing_figures_replace_those_of_verify() -> None:
     stages.play("Finalize")
     decisions: t.Any = {
         "chain": {"run": "R", "sequencer": {}, "before": [{"member": name, "role": None} for name in NAMES]},
-        "verify": run_decision("verify", {name: verified(358, leader=name == "node-1") for name in NAMES}),
+        "verify": run_decision("verify_cluster", {name: verified(358, leader=name == "node-1") for name in NAMES}),
         "health": closing({**cluster(height=463), "node-3": UNREACHABLE}, "all"),
     }
     assert [row["height"] for row in report(decisions, stages, "now")["members"]] == [463, 463, None]
@@ -35,7 +35,9 @@ def handover(**parts: float) -> dict[str, dict[str, t.Any]]:
 
 @pytest.mark.parametrize(("refused_s", "clients"), [(9.8, " Clients were refused for 9.8 s."), (2.04, ""), (1.0, "")])
 def test_refused_clients_are_mentioned_if_that_took_longer_than_the_downtime(refused_s: float, clients: str) -> None:
-    cutover = run_decision("cutover", handover(clients_refused_s=refused_s), discovery_chain={"cluster": {"quorum": 2}})
+    cutover = run_decision(
+        "cutover_outcome", handover(clients_refused_s=refused_s), discovery_chain={"cluster": {"quorum": 2}}
+    )
     assert cutover["ansible_stats"]["data"]["evnode_summary"] == f"Downtime: 2.0 s after block 5.{clients}"
 
 
