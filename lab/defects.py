@@ -52,6 +52,7 @@ TESTS_BY_FILE: dict[str, list[str]] = {
             "program": "receipt after launch old_nodes runtime hostile_accounts",
             "protocol": "coordinator participant messages",
             "record": "heard record host",
+            "refetch": "refetch",
             "removal": "launch",
             "runtime": "runtime hostile_accounts",
             "settings": "launch receipt host runtime",
