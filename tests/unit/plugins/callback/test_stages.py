@@ -178,18 +178,18 @@ def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> No
         {"evnode.sequencer_ha.decide": {"about": "health"}},
     ]
     started = tmp_path / "started"
-    pause = {"ansible.builtin.pause": {"seconds": f"{{{{ lookup('pipe', 'sleep 1; touch {started}; echo 60') }}}}"}}
+    # The worker must be idle. If SIGINT kills it while it holds the lock of the result queue, ansible-core never exits.
+    pause = {"ansible.builtin.debug": {"msg": f"{{{{ lookup('pipe', 'sleep 1; touch {started}; sleep 120') }}}}"}}
     plays = [{"name": "Read", "tasks": tasks}, {"name": "Wait", "tasks": [pause]}]
     text = json.dumps([{"hosts": "all", "gather_facts": False, **play} for play in plays])
     (tmp_path / "run.yml").write_text(text)
     groups = "[evnode_members:children]\nevnode_sequencer\n[evnode_sequencer]\n"
     (tmp_path / "hosts").write_text(f"{groups}node-1 ansible_connection=local\n")
     with playbook.start(tmp_path, "run.yml", "-e", "secret=hunter2") as run:
-        assert run.stdout
         # Python ignores an interrupt that arrives while it forks the task's worker.
         wait_for("the last task", lambda: None if started.exists() else "not started", timeout=600)
         run.send_signal(signal.SIGINT)
-        shown = run.stdout.read()
+        shown, _stderr = run.communicate(timeout=240)
     assert "A handover that has started finishes or aborts by itself." in shown
     assert shown.rstrip().endswith("To check the chain's status: ansible-playbook run.yml -i hosts --tags status")
 
