@@ -99,7 +99,6 @@ _DECLARED = (
     Decision(verify_cluster, [Result.VERIFICATION_STATUS]),
 )
 DECISIONS = {decision.function.__name__: decision for decision in _DECLARED}
-DECISIONS["health"] = Decision(summarize_run, [])  # the former name, which a test of the callback still uses
 
 
 def decide(about: str, run: Run) -> dict[str, object]:

@@ -40,7 +40,7 @@ def test_variables_that_python_reads_by_name_are_set_but_not_registered() -> Non
 
 
 def test_tasks_request_exactly_the_declared_decisions_and_values() -> None:
-    assert set(re.findall(r"\babout: (\w+)", TASKS)) == DECISIONS.keys() - {"health"}
+    assert set(re.findall(r"\babout: (\w+)", TASKS)) == DECISIONS.keys()
     assert set(re.findall(r"\.run_value',\s+'(\w+)'", TASKS)) == VALUES.keys()
 
 

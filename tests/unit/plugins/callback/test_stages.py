@@ -174,8 +174,8 @@ def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> No
     """It also prints the status command, as it has to be typed on this controller."""
     status = {"status": complete(Status, {"mode": "raft", "leader": True, "height": 7, "unit_active": True})}
     tasks = [
-        {"ansible.builtin.set_fact": {"status": status}},
-        {"evnode.sequencer_ha.decide": {"about": "health"}},
+        {"ansible.builtin.set_fact": {"verification_health": status}},
+        {"evnode.sequencer_ha.decide": {"about": "summarize_run"}},
     ]
     started = tmp_path / "started"
     # The worker must be idle. If SIGINT kills it while it holds the lock of the result queue, ansible-core never exits.
