@@ -75,9 +75,13 @@ def elect(lab: Settings, gap: Gap) -> None:
     port, config = lab.layout.ports["raft"], guard.raft_config(lab, gap.voter)
     original = config.read_bytes()
     guard.slow_down(lab, gap.voter, None)  # or it might win by itself
-    _systemctl(lab, "start", gap.member, gap.voter)
+    _systemctl(lab, "start", gap.voter)
+    voters = [(gap.voter.address, port)]
     with network.inside(gap.member.netns_path):
-        election.lead((gap.member.address, port), [(gap.voter.address, port)])
+        wait_for("the voter's Raft port", lambda: None if election.listening(voters) else "closed", timeout=60)
+    _systemctl(lab, "start", gap.member)
+    with network.inside(gap.member.netns_path):
+        election.lead((gap.member.address, port), voters)
     config.write_bytes(original)
 
 
