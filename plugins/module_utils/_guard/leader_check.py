@@ -205,7 +205,9 @@ class LeaderCheck:
     def _may_lead(self) -> bool:
         """A node that responds on neither port can still produce blocks, so only evidence can clear it."""
         node = self._term.node
-        return node.has_led or (not self._follower_role.is_active() and node.may_have_won())
+        if node.has_led:
+            return True
+        return not self._follower_role.is_active() and node.may_have_won() and bool(self._process.find())
 
     def _check_block(self, height: int) -> bool:
         """Kill the leader unless its block is higher than all before its term. Return whether the check is done."""

@@ -369,6 +369,15 @@ def test_a_node_that_cannot_produce_is_left_alone_if_no_port_responds(member, vo
     assert len(member.pending) == 2 * node_queries.MAX_PENDING
 
 
+def test_a_slow_refusal_while_the_node_is_down_raises_no_alert(member, caplog):
+    """At boot, the guard starts before the node, and the log may end with a term that the node had won."""
+    member.begin_term()
+    member.rpc_error, member.raft_error, member.is_killable = REFUSED, RaftPortClosedError("closed"), False
+    member.find, member.response_times_s = int, itertools.repeat(0.5)
+    member.start()
+    assert member.run() == [] == caplog.messages
+
+
 def test_a_known_leader_that_freezes_is_killed(member):
     member.elect(seconds=0.1)
     member.rpc_error, member.raft_error = TIMEOUT, RaftProbeError("no answer")
