@@ -51,6 +51,12 @@ def main(arguments: t.Sequence[str]) -> int:
             watchdog.run_once(name, poll)
             SYSTEM_CLOCK.sleep(interval_s)
 
+    def check_process() -> None:
+        os.utime(config.directory)
+        with watchdog.errors.catch("shutdown check"):
+            shutdown_monitor.poll()
+        kill_check.poll()
+
     watchdog.run_once("leader check", leader_check.poll)
     # These wait for the network or the disk, which must not delay the leader check.
     for loop in (
@@ -58,9 +64,7 @@ def main(arguments: t.Sequence[str]) -> int:
         ("Raft log check", log_check.poll, raft_log_check.POLL_INTERVAL_S),
         ("role check", role.poll, follower_role.POLL_INTERVAL_S),
         ("successor check", successors.poll, successor.POLL_INTERVAL_S),
-        ("heartbeat", lambda: os.utime(config.directory), hung_shutdown.POLL_INTERVAL_S),
-        ("shutdown check", shutdown_monitor.poll, hung_shutdown.POLL_INTERVAL_S),
-        ("process check", kill_check.poll, hung_shutdown.POLL_INTERVAL_S),
+        ("process check", check_process, hung_shutdown.POLL_INTERVAL_S),
         ("Raft port check", raft_monitor.poll, silent_raft.POLL_INTERVAL_S),
         ("store flush", flush.poll, flush.interval_s),
     ):
