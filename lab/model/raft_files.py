@@ -38,6 +38,8 @@ class Files(NamedTuple):
     snapshots: tuple[Snapshot, ...] = ()
     unfinished: Snapshot | None = None
     term: int = 1
+    received_in: int = 0
+    """The last term in which it was sent a snapshot, and so was a follower."""
 
     @property
     def height(self) -> int:
@@ -46,8 +48,8 @@ class Files(NamedTuple):
     def find_misjudgement(self, required: int) -> str:
         """Return what is wrong if a guard requires this block of the member, as the leader of its log's last term."""
         last = self.log[-1]
-        if last != self.entries[-1]:
-            return ""  # a leader's log has its newest entry
+        if last != self.entries[-1] or last.term == self.received_in:
+            return ""  # a leader's log has its newest entry, and it receives no snapshot
         own = [entry.height for entry in self.log if entry.term == last.term and entry.height]
         if own:
             return "a leader is killed for a new block" if required >= max(own) else ""
@@ -91,7 +93,7 @@ def changes(files: Files) -> Iterator[tuple[str, Files]]:
         if last.log_index > snapshot.log_index:
             yield "a snapshot is taken", files._replace(unfinished=Snapshot(last.term, last.log_index, files.height))
         received = Snapshot(files.term, last.log_index + 2, files.height + 2)
-        yield "a snapshot is received", files._replace(unfinished=received)
+        yield "a snapshot is received", files._replace(unfinished=received, received_in=files.term)
     if len(files.snapshots) > 1:
         yield "an old snapshot is deleted", files._replace(snapshots=files.snapshots[1:])
     if len(files.log) > 1 and files.log[0].log_index <= snapshot.log_index:
