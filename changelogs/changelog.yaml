@@ -177,7 +177,8 @@ releases:
       - Large execution data can be backed up and copied without reflinks. ``evnode_copy_max_stop``
         allows a longer stop of a follower, and ``evnode_copy_accept_downtime`` confirms
         one that halts the chain. Time and disk space are checked first.
-      - More setups work. These are several chains on the same hosts, SELinux, a node
+      - More setups work. These are several chains on the same hosts, SELinux in
+        permissive mode, a node
         that listens only on its private address, an HTTP proxy for the DA node, pruned
         execution clients, clients without the ``web3`` API, and a genesis of up to
         32 MiB.

@@ -57,7 +57,7 @@ def _set_rules(lab: Settings, rule: str) -> None:
 class _Relay(threading.Thread):
     def __init__(self, lab: Settings, seconds: float) -> None:
         super().__init__(daemon=True, name="delay")
-        self._seconds, self._stopped = seconds, threading.Event()
+        self._lab, self._seconds, self._stopped = lab, seconds, threading.Event()
         self._ports: dict[bytes, socket.socket] = {}
         """The socket on each host's switch port, by the host's MAC address."""
         with network.inside(Path("/run/netns") / lab.switch_netns):
@@ -70,7 +70,12 @@ class _Relay(threading.Thread):
     def run(self) -> None:
         waiting: list[tuple[float, int, socket.socket, bytes]] = []
         numbers, ports = count(), list(self._ports.values())
+        names = {port: port.getsockname()[0] for port in ports}
+        cuts, read_at = set[frozenset[str]](), 0.0
         while not self._stopped.is_set():
+            # These packets bypass the switch's rules for partitions.
+            if time.monotonic() > read_at + 0.1:
+                cuts, read_at = set(map(frozenset, network.cuts(self._lab))), time.monotonic()
             timeout = min(0.1, max(0.0, waiting[0][0] - time.monotonic())) if waiting else 0.1
             for source in select.select(ports, [], [], timeout)[0]:
                 frame, (_port, _protocol, direction, *_card) = source.recvfrom(_MAX_FRAME_BYTES)
@@ -81,7 +86,7 @@ class _Relay(threading.Thread):
                 # machine's.
                 to_all = frame[_VNET_HEADER] & 1
                 for target in [receiver] if receiver else ports if to_all else []:
-                    if target is not source:
+                    if target is not source and not any(cut <= {names[source], names[target], "*"} for cut in cuts):
                         heapq.heappush(waiting, (time.monotonic() + self._seconds, next(numbers), target, frame))
             while waiting and waiting[0][0] <= time.monotonic():
                 _due, _number, target, frame = heapq.heappop(waiting)

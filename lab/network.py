@@ -13,6 +13,7 @@ import contextlib
 import ctypes
 import json
 import os
+import threading
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 
@@ -176,7 +177,10 @@ def set_cuts(lab: Settings, wanted: set[tuple[str, str]]) -> None:
     """Atomically disconnect exactly these pairs of ports."""
     _run_in_netns(lab.switch_netns, "nft", "-f", "-", stdin=cut_rules(wanted))
     lab.run_dir.mkdir(parents=True, exist_ok=True)
-    _cuts_file(lab).write_text(json.dumps(sorted(wanted)), encoding="utf-8")
+    # The relay for delayed packets may be reading it.
+    written = _cuts_file(lab).with_suffix(f".{threading.get_native_id()}")
+    written.write_text(json.dumps(sorted(wanted)), encoding="utf-8")
+    written.replace(_cuts_file(lab))
 
 
 def partition(lab: Settings, host: Host, peers: list[Host]) -> None:

@@ -88,6 +88,14 @@ class Node:
         found = self.call("/evnode.v1.StoreService/GetBlock", {"height": str(height)})
         return parse_block(found)
 
+    def metadata(self, key: str) -> int:
+        """Return a number in the block store, 0 if it cannot be read. `d` is the DA-included height."""
+        try:
+            value = self.call("/evnode.v1.StoreService/GetMetadata", {"key": key})["value"]
+        except RpcError:
+            return 0
+        return int.from_bytes(base64.b64decode(value), "little")
+
     def is_leader(self) -> bool | None:
         """Return whether the node is the Raft leader, or None if it is not a Raft member."""
         try:

@@ -33,7 +33,7 @@ _EVM = ("adopt", "evm", "images", "large_data", "peering")
 # What CI runs. The others have to be named, or need --extended.
 REGULAR = ("gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
 # The variables that change what a scenario tests.
-_VARIABLES = ("EVNODE_BINARY", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION")
+_VARIABLES = ("EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION")
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
     "hosts", "ports", "running", "settings", "chaos", "evm", "setups", "adopt", "images", "released", "recovery",

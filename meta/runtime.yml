@@ -12,6 +12,7 @@ action_groups:
     - da_info
     - decide
     - follow_progress
+    - halt
     - handover
     - host_info
     - maintenance

@@ -53,8 +53,10 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
 
 @pytest.fixture(scope="module")
 def directory(request: pytest.FixtureRequest) -> Path:
-    """The scenario's log directory, `build/scenarios/<scenario>`, which is emptied first."""
+    """The module's log directory in `build/scenarios/<scenario>`, which is emptied first."""
     path = CHECKOUT / "build" / "scenarios" / request.path.parent.name
+    if len(list(request.path.parent.glob("test_*.py"))) > 1:
+        path /= request.path.stem
     shutil.rmtree(path, ignore_errors=True)
     path.mkdir(parents=True)
     return path

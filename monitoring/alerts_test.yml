@@ -36,9 +36,13 @@ tests:
       - {series: 'evnode_ha_guard_seconds{chain_id="c", instance="node-2"}', values: 0+15x40}
       - {series: 'evnode_ha_guard_seconds{chain_id="c", instance="node-3"}', values: 0+15x40}
       - {series: 'evnode_ha_unguarded_height{chain_id="c", instance="node-1"}', values: 0x40}
+      - {series: 'evnode_ha_proxy_serving{chain_id="c", instance="node-1"}', values: 1x20 0 1x19}
+      - {series: 'evnode_ha_maintenance{job="evnode", instance="node-1"}', values: 0x40}
     alert_rule_test:
       - {eval_time: 9m, alertname: EvnodeNoBlock}
       - {eval_time: 9m, alertname: EvnodeNoQuorum}
+      - {eval_time: 9m, alertname: EvnodeProxyNotServing}
+      - {eval_time: 9m, alertname: EvnodeLongMaintenance}
       - {eval_time: 9m, alertname: EvnodeTwoLeaders}
       - {eval_time: 9m, alertname: EvnodeFork}
       - {eval_time: 9m, alertname: EvnodeOtherBlock}
@@ -391,3 +395,150 @@ tests:
             exp_annotations:
               summary: "The DA account of node-1 will be empty within three days"
               runbook_url: docs/troubleshoot/alerts.md#evnodedafundslow
+  - name: two chains share Prometheus, and the second loses a member at 5m and its quorum at 10m
+    interval: 15s
+    input_series:
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m1"}', values: 1x60}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m2"}', values: 1x60}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m3"}', values: 1x60}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m1"}', values: 27000+45x60}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m2"}', values: 27000+45x60}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m3"}', values: 27000+45x60}
+      - {series: 'evnode_ha_leader{evnode_chain="m", chain_id="m", instance="m1"}', values: 1x60}
+      - {series: 'evnode_ha_height{evnode_chain="m", chain_id="m", instance="m1"}', values: 9000+15x60}
+      - {series: 'evnode_ha_client_height{evnode_chain="m", chain_id="m", instance="m1"}', values: 9000+15x60}
+      - {series: 'up{job="evnode", evnode_chain="t", instance="t1"}', values: 1x60}
+      - {series: 'up{job="evnode", evnode_chain="t", instance="t2"}', values: 1x39 0x20}
+      - {series: 'up{job="evnode", evnode_chain="t", instance="t3"}', values: 1x19 0x40}
+      - {series: 'evnode_ha_raft_index{evnode_chain="t", chain_id="t", instance="t1"}', values: 300+45x60}
+      - {series: 'evnode_ha_raft_index{evnode_chain="t", chain_id="t", instance="t2"}', values: 300+45x39 stale}
+      - {series: 'evnode_ha_raft_index{evnode_chain="t", chain_id="t", instance="t3"}', values: 300+45x19 stale}
+      - {series: 'evnode_ha_height{evnode_chain="t", chain_id="t", instance="t1"}', values: 100+15x60}
+      - {series: 'evnode_ha_client_height{evnode_chain="t", chain_id="t", instance="t1"}', values: 100+15x60}
+      - {series: 'evnode_ha_up{evnode_chain="m", instance="m1"}', values: 1x60}
+      - {series: 'evnode_ha_up{evnode_chain="m", instance="m2"}', values: 1x60}
+      - {series: 'evnode_ha_up{evnode_chain="t", instance="t1"}', values: 1x60}
+      - {series: 'evnode_ha_up{evnode_chain="t", instance="t2"}', values: 1x39 stale}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: EvnodeNoMargin}
+      - {eval_time: 4m, alertname: EvnodeMemberLags}
+      - {eval_time: 4m, alertname: EvnodeClientLags}
+      - {eval_time: 9m, alertname: EvnodeNoQuorum}
+      - eval_time: 9m
+        alertname: EvnodeNoMargin
+        exp_alerts:
+          - exp_labels: {severity: page, evnode_chain: t}
+            exp_annotations:
+              summary: "No further failure is tolerated (members in sync: 2)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenomargin
+      - eval_time: 14m
+        alertname: EvnodeNoQuorum
+        exp_alerts:
+          - exp_labels: {severity: page, evnode_chain: t}
+            exp_annotations:
+              summary: "Quorum lost, block production has stopped (members up: 1)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenoquorum
+  - name: targets that Prometheus has never reached
+    interval: 15s
+    input_series:
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m1"}', values: 0x10}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m2"}', values: 0x10}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: EvnodeMemberDown
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: evnode, evnode_chain: m, instance: m1}
+            exp_annotations:
+              summary: "m1 is not responding"
+              runbook_url: docs/troubleshoot/alerts.md#evnodememberdown
+          - exp_labels: {severity: ticket, job: evnode, evnode_chain: m, instance: m2}
+            exp_annotations:
+              summary: "m2 is not responding"
+              runbook_url: docs/troubleshoot/alerts.md#evnodememberdown
+      - {eval_time: 2m, alertname: EvnodeNoQuorum}
+  - name: maintenance from 5m to 5h, with the host off from 10m, and a member that then never catches up
+    interval: 1m
+    input_series:
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m1"}', values: 1x330}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m2"}', values: 1x330}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m3"}', values: 1x9 0x289 1x30}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m1"}', values: 900x330}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m2"}', values: 900x330}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m3"}', values: 900x4 stale _x294 800x30}
+      - {series: 'evnode_ha_height{evnode_chain="m", chain_id="m", instance="m1"}', values: 300x330}
+      - {series: 'evnode_ha_maintenance{job="evnode", evnode_chain="m", instance="m3"}', values: 0x4 1x4 stale _x289 1 0x29}
+      - {series: 'evnode_ha_up{evnode_chain="m", instance="m3"}', values: _x5 0x4 stale}
+      - {series: 'evnode_ha_up{evnode_chain="m", instance="m1"}', values: 1x330}
+      - {series: 'evnode_ha_up{evnode_chain="m", instance="m2"}', values: 1x330}
+      - {series: 'evnode_ha_proxy_serving{evnode_chain="m", instance="m3"}', values: _x5 0x4 stale}
+      - {series: 'evnode_ha_client_up{evnode_chain="m", instance="m3"}', values: _x5 0x4 stale}
+      - {series: 'evnode_ha_client_height{evnode_chain="m", instance="m3"}', values: _x5 9x4 stale}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: EvnodeNoMargin}
+      - {eval_time: 9m, alertname: EvnodeMemberDown}
+      - {eval_time: 9m, alertname: EvnodeProxyNotServing}
+      - {eval_time: 9m, alertname: EvnodeClientDown}
+      - {eval_time: 9m, alertname: EvnodeClientLags}
+      - {eval_time: 3h, alertname: EvnodeNoMargin}
+      - {eval_time: 3h, alertname: EvnodeMemberDown}
+      - {eval_time: 3h, alertname: EvnodeLongMaintenance}
+      - eval_time: 4h30m
+        alertname: EvnodeLongMaintenance
+        exp_alerts:
+          - exp_labels: {severity: ticket, job: evnode, evnode_chain: m, instance: m3}
+            exp_annotations:
+              summary: "m3 has been in maintenance for more than four hours"
+              runbook_url: docs/troubleshoot/alerts.md#evnodelongmaintenance
+      - {eval_time: 5h8m, alertname: EvnodeLongMaintenance}
+      - {eval_time: 5h8m, alertname: EvnodeNoMargin}
+      - eval_time: 5h15m
+        alertname: EvnodeNoMargin
+        exp_alerts:
+          - exp_labels: {severity: page, evnode_chain: m}
+            exp_annotations:
+              summary: "No further failure is tolerated (members in sync: 2)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenomargin
+  - name: one of five members fails while another is in maintenance
+    interval: 15s
+    input_series:
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m1"}', values: 1x10}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m2"}', values: 1x10}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m3"}', values: 1x10}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m4"}', values: 1x10}
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m5"}', values: 0x10}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m1"}', values: 900x10}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m2"}', values: 900x10}
+      - {series: 'evnode_ha_raft_index{evnode_chain="m", chain_id="m", instance="m3"}', values: 900x10}
+      - {series: 'evnode_ha_maintenance{job="evnode", evnode_chain="m", instance="m4"}', values: 1x10}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: EvnodeNoMargin
+        exp_alerts:
+          - exp_labels: {severity: page, evnode_chain: m}
+            exp_annotations:
+              summary: "No further failure is tolerated (members in sync: 3)"
+              runbook_url: docs/troubleshoot/alerts.md#evnodenomargin
+  - name: a proxy cannot serve while no member reports that it leads, and block production stops at 3m
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_last_block_seconds{evnode_chain="m", chain_id="m", instance="m1"}', values: 0+15x12 180x12}
+      - {series: 'evnode_ha_last_block_seconds{evnode_chain="t", chain_id="t", instance="t1"}', values: 0+15x24}
+      - {series: 'evnode_ha_proxy_serving{evnode_chain="m", chain_id="m", instance="m1"}', values: 0x24}
+      - {series: 'evnode_ha_proxy_serving{evnode_chain="m", chain_id="m", instance="m2"}', values: 1x24}
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: EvnodeProxyNotServing
+        exp_alerts:
+          - exp_labels: {severity: page, evnode_chain: m, chain_id: m, instance: m1}
+            exp_annotations:
+              summary: "The client proxy on m1 cannot deliver requests to the leader"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeproxynotserving
+      - {eval_time: 5m, alertname: EvnodeProxyNotServing}
+  - name: no proxy can serve because all nodes are stopped
+    interval: 15s
+    input_series:
+      - {series: 'up{job="evnode", evnode_chain="m", instance="m1"}', values: 1x10}
+      - {series: 'evnode_ha_up{evnode_chain="m", instance="m1"}', values: 0x10}
+      - {series: 'evnode_ha_proxy_serving{evnode_chain="m", instance="m1"}', values: 0x10}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: EvnodeProxyNotServing}

@@ -5,7 +5,7 @@
   vars:
     playbook_tags: [resume]
 
-- name: End the maintenance of a member
+- name: End a maintenance or a halt
   ansible.builtin.import_playbook: parts/resume.yml
 
 - name: Check the health of the chain

@@ -32,7 +32,8 @@ minor_changes:
   - A rolling upgrade is reverted if the guard cannot read the new binary's Raft log. ``evnode_allow_unguarded`` overrides this.
   - Preflight finds more problems, such as missing tools, a filtered copy port, an untested ev-node version, a block time below 0.5 s,
     and secrets that exist only at run time.
-  - More setups work. These are several chains on the same hosts, SELinux, a node that listens only on its private address, an HTTP proxy for
+  - More setups work. These are several chains on the same hosts, SELinux in permissive mode, a node that listens only on its private address,
+    an HTTP proxy for
     the DA node, pruned execution clients, clients without the ``web3`` API, and a genesis of up to 32 MiB.
   - A run that finds nothing to change is faster, and takes no run lock.
   - run_lock - Add the option ``urgent``, and ``state=absent``, which releases the lock.

@@ -3,6 +3,7 @@
 # read from the running sequencer. docs/reference/settings.md lists all settings.
 evnode_service: ev-node # the sequencer's systemd unit, without .service; joiners get a unit with the same name
 evnode_client_proxy: true # let clients reach the leader at the existing port of any member; installs HAProxy
+evnode_self_repair: true # repair a frozen DA-included height, a leader that cannot publish, and a block that reth has abandoned
 # evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules for this chain to this directory
 # evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member's private IP address
 # evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
@@ -10,5 +11,4 @@ evnode_client_proxy: true # let clients reach the leader at the existing port of
 # evnode_environment: {} # environment variables for the node: {GOMEMLIMIT: 2GiB}
 # evnode_seed: follow # initial sync: follow, copy (stops the sequencer for some seconds) or auto (the faster one)
 #   A pruned sequencer needs copy, which is then the default.
-# evnode_seed_from: "" # copy from this member instead, so that the sequencer does not stop
 # evnode_execution_service: "" # the execution client's unit; set it to copy its data and to restart it after an upgrade

@@ -6,8 +6,10 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
 import shutil
+from collections.abc import Mapping
 from typing import Any
 
 import yaml
@@ -15,7 +17,6 @@ import yaml
 from lab import chain, traffic
 from lab.celestia.blobs import read_published
 from lab.celestia.devnet import BRIDGE, Devnet
-from lab.rpc import RpcError
 from lab.settings import Settings
 from lab.shell import wait_for
 from lab.testkit import history
@@ -26,17 +27,18 @@ _TRANSACTIONS_PER_S = 2
 
 
 class Cluster:
-    def __init__(self, lab: Settings, devnet: Devnet, name: str) -> None:
+    def __init__(self, lab: Settings, devnet: Devnet, name: str, settings: Mapping[str, object]) -> None:
         self.lab, self.devnet = lab, devnet
         self.logs = lab.checkout / "build" / "celestia" / name
         shutil.rmtree(self.logs, ignore_errors=True)
-        self.controller = Controller(lab, self.logs, settings={"evnode_watch_port": 9310})
+        self.controller = Controller(lab, self.logs, settings={"evnode_watch_port": 9310, **settings})
         self.tokens: set[str] = set()
         self._overrides: dict[str, dict[str, object]] = {}
 
-    def start_sequencer(self, da_node: str) -> None:
+    def start_sequencer(self, da_node: str, settings: Mapping[str, object] | None = None) -> None:
         token = self.new_token(da_node)
-        chain.start(self.lab, {"da.address": self.devnet.url(da_node), "da.auth_token": token, "da.block_time": "3s"})
+        access = {"da.address": self.devnet.url(da_node), "da.auth_token": token, "da.block_time": "3s"}
+        chain.start(self.lab, {**access, **(settings or {})})
         self.send_transactions("node-1")
         self.wait_for_metadata("node-1", "d", 1)
 
@@ -77,22 +79,15 @@ class Cluster:
         self.wait_until_published(member)
 
     def metadata(self, member: str, key: str) -> int:
-        """A number in the member's block store, 0 if it is missing. `d` is the DA-included height."""
-        rpc = chain.node(self.lab, self.lab.host(member))
-        try:
-            value = rpc.call("/evnode.v1.StoreService/GetMetadata", {"key": key})["value"]
-        except RpcError:
-            return 0
-        finally:
-            rpc.close()
-        return int.from_bytes(base64.b64decode(value), "little")
+        with contextlib.closing(chain.node(self.lab, self.lab.host(member))) as node:
+            return node.metadata(key)
 
-    def wait_for_metadata(self, member: str, key: str, minimum: int) -> None:
+    def wait_for_metadata(self, member: str, key: str, minimum: int, timeout: float = TIMEOUT_S) -> None:
         def missing() -> str | None:
             found = self.metadata(member, key)
             return None if found >= minimum else str(found)
 
-        wait_for(f"{key} of {minimum} on {member}", missing, timeout=TIMEOUT_S, interval=1)
+        wait_for(f"{key} of {minimum} on {member}", missing, timeout=timeout, interval=1)
 
     def wait_until_published(self, producer: str) -> int:
         """Wait until a block that this member has yet to produce has been submitted, and return its height."""

@@ -25,6 +25,6 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     fleet.up(lab)
     devnet = Devnet(lab)
     devnet.up()
-    cluster = Cluster(lab, devnet, request.path.stem.removeprefix("test_"))
+    cluster = Cluster(lab, devnet, request.path.stem.removeprefix("test_"), getattr(request.module, "SETTINGS", {}))
     yield cluster
     cluster.assert_no_token_was_logged()

@@ -48,14 +48,14 @@ class Devnet:
         self._write_genesis(funded=self._init_node(BRIDGE))
         self._start(_VALIDATOR, ["start", "--grpc.enable", f"--grpc.address={self._address}:9090"])
         self._wait(_VALIDATOR, self._record_first_block)
-        self._start_node(BRIDGE)
+        self.start_node(BRIDGE)
 
     def add_light_node(self, node: str, *, first_height: int | None = None) -> None:
         """Start a light node with an empty account. It does not serve the heights below `first_height`."""
         self._init_node(node)
         if first_height:
             self._configure(node, "SyncFromHeight", str(first_height))
-        self._start_node(node)
+        self.start_node(node)
 
     def url(self, node: str) -> str:
         return f"http://{self._address if node == BRIDGE else '127.0.0.1'}:{RPC_PORT}"
@@ -70,7 +70,7 @@ class Devnet:
         """Restart the node with a new secret. Celestia cannot revoke a single token."""
         self.stop(node)
         (self._directory / node / _TOKEN_SECRET).unlink()
-        self._start_node(node)
+        self.start_node(node)
 
     def fund(self, node: str) -> None:
         """Transfer funds from the bridge node's account, and wait until the node sees them."""
@@ -78,8 +78,8 @@ class Devnet:
         self.client(BRIDGE).call("state.Transfer", client.call("state.AccountAddress"), str(_TRANSFER_UTIA), {})
         self._wait(node, lambda: "no funds" if client.call("state.Balance")["amount"] == "0" else None)
 
-    def stop(self, node: str) -> None:
-        processes.terminate(self._record(node), soft=10)
+    def stop(self, node: str, *, kills: bool = False) -> None:
+        processes.terminate(self._record(node), soft=0 if kills else 10)
 
     def _write_genesis(self, funded: str) -> None:
         keyring = "--keyring-backend=test"
@@ -113,7 +113,7 @@ class Devnet:
             raise LabError(f"{path} has {count} settings named {key}, expected one")
         path.write_text(text, encoding="utf-8")
 
-    def _start_node(self, node: str) -> None:
+    def start_node(self, node: str) -> None:
         arguments = ["start", f"--core.ip={self._address}", "--core.port=9090"]
         if node == BRIDGE:
             arguments.append(f"--rpc.addr={self._address}")

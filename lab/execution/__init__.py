@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Execution clients: geth on every host of the lab, or only on the first, installed as an operator would."""
+"""Execution clients: geth or reth on every host of the lab, or only on the first, installed as an operator would."""
 
 from __future__ import annotations
 
@@ -14,20 +14,25 @@ from typing import Any
 
 from lab import fleet, machine
 from lab.errors import LabError
+from lab.execution import reth
 from lab.rpc import Node, RpcError
 from lab.settings import Host, Settings
-from lab.shell import wait_for
+from lab.shell import run, wait_for
 
 GENESIS = Path(__file__).with_name("genesis.json")
-UNIT = "geth"
-USER = "geth"
-HOME = "/var/lib/geth"
+IS_RETH = reth.find_binary() is not None
+UNIT = USER = "reth" if IS_RETH else "geth"
+HOME = f"/var/lib/{USER}"
 ETH_PORT, ENGINE_PORT = 8545, 8551
 PROXY_PORTS = (8645, 8651)
 FEE_RECIPIENT = "0x00000000000000000000000000000000000fee01"
 _NO_HASH = f"0x{0:064x}"
-BINARY = "/usr/local/bin/geth"
+BINARY = f"/usr/local/bin/{UNIT}"
 _SECRET = "/etc/ethereum/jwt.hex"
+_GETH_ARGUMENTS = f"""--datadir {HOME} --networkid 7331 --nodiscover --nat none --ipcdisable \\
+    --syncmode full --gcmode archive --verbosity 3 --http --http.api eth,net,web3,txpool,debug,testing"""
+_RETH_ARGUMENTS = f"""node --datadir {HOME}/data --chain {HOME}/genesis.json {reth.LAB_FLAGS} \\
+    {reth.BUILD_FLAG} {os.environ.get("RETH_FLAGS", "")}"""
 _UNIT_FILE = f"""\
 [Unit]
 Description=Execution client
@@ -35,9 +40,8 @@ After=network-online.target
 
 [Service]
 User={USER}
-ExecStart={BINARY} --datadir {HOME} --networkid 7331 --nodiscover --nat none --ipcdisable \\
-    --syncmode full --gcmode archive --verbosity 3 \\
-    --http --http.addr 0.0.0.0 --http.port {ETH_PORT} --http.api eth,net,web3,txpool,debug,testing \\
+ExecStart={BINARY} {_RETH_ARGUMENTS if IS_RETH else _GETH_ARGUMENTS} \\
+    --http.addr 0.0.0.0 --http.port {ETH_PORT} \\
     --authrpc.addr 0.0.0.0 --authrpc.port {ENGINE_PORT} --authrpc.jwtsecret {HOME}/jwt.hex
 Restart=on-failure
 TimeoutStopSec=60
@@ -56,11 +60,12 @@ RestartSec=1
 _PROXY = "/usr/local/lib/evm-proxy.py"
 _PROXY_FILE = f"""\
 [Unit]
-Description=Translates between the real evm node and geth
+Description=Translates between the real evm node and its execution client
 After={UNIT}.service
 
 [Service]
 User=nobody
+Environment=BUILD_ON_LATEST_STATE={"1" if IS_RETH else ""}
 ExecStart=/usr/bin/python3 {_PROXY} {ETH_PORT} {ENGINE_PORT} {PROXY_PORTS[0]} {PROXY_PORTS[1]}
 Restart=on-failure
 
@@ -70,8 +75,8 @@ WantedBy=multi-user.target
 
 
 def find_binary(checkout: Path) -> Path | None:
-    """Return the client binary that `make geth` has built in a checkout, or None if it has not been built."""
-    path = checkout / "build" / "geth" / "geth"
+    """Return RETH_BINARY, or else the client that `make geth` has built in a checkout. None if it is missing."""
+    path = reth.find_binary() or checkout / "build" / "geth" / "geth"
     return path if os.access(path, os.X_OK) else None
 
 
@@ -84,8 +89,9 @@ def is_enabled(environ: Mapping[str, str] = os.environ) -> bool:
 
 
 def needs_proxy(environ: Mapping[str, str] = os.environ) -> bool:
-    """Return whether the node is the real ev-node, which unlike the stand-in needs the proxy to talk to geth."""
-    return bool(environ.get("EVNODE_BINARY"))
+    """Return whether the node is the real ev-node, which needs the proxy to talk to any client but ev-reth."""
+    client = reth.find_binary()
+    return bool(environ.get("EVNODE_BINARY")) and not (client and reth.is_ev_reth(client))
 
 
 def flags(genesis_hash: str, address: str) -> str:
@@ -119,9 +125,11 @@ def head(host: Host) -> tuple[int, str]:
 
 def up(lab: Settings) -> str:
     """Install and start the clients, and return the hash of their genesis."""
-    client = find_binary(lab.checkout)
-    if client is None:
-        raise LabError(f"no execution client in {lab.checkout}/build/geth; run `make geth`")
+    client = _require_binary(lab)
+    if IS_RETH and (libraries := os.environ.get("RETH_LIBRARIES")):
+        for host in filter(machine.is_on, lab.hosts):
+            run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
+            machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
     secret = lab.state / "jwt.hex"
     if not secret.exists():
         secret.write_text(secrets.token_hex(32) + "\n", encoding="utf-8")
@@ -135,6 +143,21 @@ def up(lab: Settings) -> str:
     return found[lab.hosts[0].name]
 
 
+def _require_binary(lab: Settings) -> Path:
+    client = find_binary(lab.checkout)
+    if client is None:
+        remedy = "set RETH_BINARY to an executable file" if IS_RETH else "run `make geth`"
+        raise LabError(f"no execution client; {remedy}")
+    if IS_RETH and not os.environ.get("EVNODE_BINARY"):
+        raise LabError("the stand-in node cannot drive reth; set EVNODE_BINARY to ev-node's evm")
+    return client
+
+
+def read_genesis() -> str:
+    text = GENESIS.read_text(encoding="utf-8")
+    return reth.without_system_contracts(text) if IS_RETH else text
+
+
 def _install(host: Host, client: Path, secret: str) -> None:
     root = machine.root(host)
     if (root / f"etc/systemd/system/{UNIT}.service").exists():
@@ -142,11 +165,12 @@ def _install(host: Host, client: Path, secret: str) -> None:
         return
     machine.execute(host, ["useradd", "--system", "--user-group", "--home-dir", HOME, "--create-home", USER])
     machine.install_binary(host, client, BINARY)
-    (root / HOME.lstrip("/") / "genesis.json").write_text(GENESIS.read_text(encoding="utf-8"), encoding="utf-8")
+    (root / HOME.lstrip("/") / "genesis.json").write_text(read_genesis(), encoding="utf-8")
     machine.execute(host, ["install", "-m", "0600", "-o", USER, "/dev/stdin", f"{HOME}/jwt.hex"], stdin=secret)
     machine.execute(host, ["install", "-d", "-m", "0755", os.path.dirname(_SECRET)])
-    as_user = ["runuser", "--user", USER, "--", BINARY, "--datadir", HOME]
-    machine.execute(host, [*as_user, "init", f"{HOME}/genesis.json"])
+    if not IS_RETH:
+        as_user = ["runuser", "--user", USER, "--", BINARY, "--datadir", HOME]
+        machine.execute(host, [*as_user, "init", f"{HOME}/genesis.json"])
     machine.execute(host, ["tee", f"/etc/systemd/system/{UNIT}.service"], stdin=_UNIT_FILE)
     machine.execute(host, ["systemctl", "daemon-reload"])
     machine.execute(host, ["systemctl", "enable", "--now", "--quiet", f"{UNIT}.service"])
@@ -154,15 +178,16 @@ def _install(host: Host, client: Path, secret: str) -> None:
 
 def install_with_peers(lab: Settings, host: Host, enodes: list[str]) -> None:
     """Install the client of a full node, with the members' clients as its static peers."""
-    _install(host, lab.checkout / "build" / "geth" / "geth", (lab.state / "jwt.hex").read_text(encoding="utf-8"))
+    _install(host, _require_binary(lab), (lab.state / "jwt.hex").read_text(encoding="utf-8"))
     machine.execute(host, ["tee", "/etc/peers.toml"], stdin=f"[Node.P2P]\nStaticNodes = {json.dumps(enodes)}\n")
-    unit = _UNIT_FILE.replace("--datadir", "--config /etc/peers.toml --datadir")
+    peers = " ".join(f"--trusted-peers {enode}" for enode in enodes) if IS_RETH else "--config /etc/peers.toml"
+    unit = _UNIT_FILE.replace("--datadir", f"{peers} --datadir")
     machine.execute(host, ["tee", f"/etc/systemd/system/{UNIT}.service"], stdin=unit)
     machine.execute(host, ["sh", "-ec", f"systemctl daemon-reload; systemctl restart {UNIT}"])
 
 
 def _install_proxy(host: Host) -> None:
-    """Install and start the proxy between the real node and geth."""
+    """Install and start the proxy between the real node and its client."""
     machine.execute(host, ["tee", _PROXY], stdin=Path(__file__).with_name("proxy.py").read_text(encoding="utf-8"))
     machine.execute(host, ["tee", "/etc/systemd/system/evm-proxy.service"], stdin=_PROXY_FILE)
     machine.execute(host, ["systemctl", "daemon-reload"])

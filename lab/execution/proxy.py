@@ -1,13 +1,13 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A proxy between the real evm node and geth, which translates the calls that geth does not support.
+"""A proxy between the real evm node and geth or plain reth, which supplies the two extensions of ev-reth.
 
-The node passes the transactions of a block in the payload attributes, and fetches the whole pool in one call. geth
-builds a block from a list of transactions only with testing_buildBlockV1.
+The node passes the transactions of a block in the payload attributes, and fetches the whole pool in one call. These
+clients build a block from a list of transactions only with testing_buildBlockV1.
 
 Usage: `python3 proxy.py ETH_PORT ENGINE_PORT PROXY_ETH_PORT PROXY_ENGINE_PORT [ADDRESS]`. It needs only the standard
-library.
+library. With BUILD_ON_LATEST_STATE set, it also has the fault of ev-reth up to 0.5.2.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from __future__ import annotations
 import hashlib
 import http.client
 import json
+import os
 import re
 import sys
 import threading
@@ -75,8 +76,8 @@ class Geth:
 class Translator:
     """Handles the methods that geth does not support."""
 
-    def __init__(self, eth: Geth, engine: Geth) -> None:
-        self.eth, self.engine = eth, engine
+    def __init__(self, eth: Geth, engine: Geth, *, builds_on_latest_state: bool = False) -> None:
+        self.eth, self.engine, self._builds_on_latest_state = eth, engine, builds_on_latest_state
         self._built: dict[str, Any] = {}
         self._lock = threading.Lock()
 
@@ -89,7 +90,9 @@ class Translator:
         if method.startswith("engine_forkchoiceUpdated") and len(params) > 1 and params[1]:
             return self._start_payload(params[0], params[1], headers)
         if method.startswith("engine_getPayload") and params[0] in self._built:
-            return self._built[params[0]]
+            built = self._built[params[0]]
+            # Only now, because this cache outlives a restart of the client.
+            return self._spoil_replacement(built) if self._builds_on_latest_state else built
         return None
 
     def _pool(self) -> list[str]:
@@ -113,6 +116,15 @@ class Translator:
         with self._lock:
             self._built = {payload_id: built}
         return {**forkchoice, "payloadId": payload_id}
+
+    def _spoil_replacement(self, built: dict[str, Any]) -> dict[str, Any]:
+        """Make the client reject a block if it replaces one that has changed the state."""
+        payload = built["executionPayload"]
+        replaced = self.eth.call("eth_getBlockByNumber", payload["blockNumber"], False)
+        if not replaced or replaced["hash"] == payload["blockHash"] or not replaced["transactions"]:
+            return built
+        # Not under its real hash, which the client would remember as invalid.
+        return {**built, "executionPayload": {**payload, "blockHash": replaced["stateRoot"]}}
 
     def _build(self, parent: str, attributes: dict[str, Any], transactions: list[str]) -> dict[str, Any]:
         """Build a block with all transactions, or else with those that geth accepts, in order."""
@@ -199,7 +211,7 @@ def serve(
 ) -> list[ThreadingHTTPServer]:
     """Listen on two ports, and serve them in threads."""
     eth, engine = Geth(eth_port), Geth(engine_port)
-    translator = Translator(eth, engine)
+    translator = Translator(eth, engine, builds_on_latest_state=bool(os.environ.get("BUILD_ON_LATEST_STATE")))
     servers = [
         ThreadingHTTPServer((address, port), handler(translator, backend))
         for address, port, backend in zip(addresses, own_ports, (eth, engine), strict=True)

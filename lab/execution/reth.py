@@ -1,155 +1,39 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A stand-in for ev-reth in a lab image. It accepts reth's flags and runs geth.
-
-A Python interpreter named ev-reth loads this file as `sitecustomize`, before it looks for a script called `node`. It
-needs geth, `proxy.py` in the same directory, and the standard library.
-
-Where reth differs from geth, it behaves as reth's source describes. That was not compared with a running reth.
-"""
+"""A real reth or ev-reth from RETH_BINARY, which then takes the place of geth."""
 
 from __future__ import annotations
 
-import contextlib
-import importlib
+import functools
+import json
+import mmap
 import os
-import select
-import signal
-import socket
-import socketserver
-import subprocess
-import sys
-import threading
-from http.server import ThreadingHTTPServer
-from typing import Any
+from pathlib import Path
 
-_GETH = "/usr/bin/geth"
-_ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
-"""Internal ports of geth, which only this wrapper connects to."""
-_BUILD_ON_ANCESTOR = "engine.always-process-payload-attributes-on-canonical-head"
-_UNWIND = "engine.allow-unwind-canonical-header"
-_MINIMAL_DISTANCE = "10064"
+BUILD_FLAG = "--engine.always-process-payload-attributes-on-canonical-head"
+# No search for peers or for a public address, and caches that let several clients share one machine.
+LAB_FLAGS = (
+    "--disable-discovery --nat none --ipcdisable --log.file.max-files 0 --engine.cross-block-cache-size 64 "
+    "--txpool.max-account-slots 2048 --http --http.api eth,net,web3,txpool,debug,testing"
+)
+LIBRARY_DIR = "/usr/local/lib/reth"
 
 
-def flags(arguments: list[str]) -> dict[str, str]:
-    """Parse flags into a dict. A flag without a value maps to an empty string."""
-    found: dict[str, str] = {}
-    name = ""
-    for argument in arguments:
-        if argument.startswith("--"):
-            name, _equals, found_value = argument[2:].partition("=")
-            found[name] = found_value
-        elif name:
-            found[name], name = argument, ""
-    return found
+def find_binary() -> Path | None:
+    configured = os.environ.get("RETH_BINARY")
+    return Path(configured).resolve() if configured else None
 
 
-def listen(address: str, port: int) -> socket.socket:
-    """Open one of reth's ports that the lab never sends requests to."""
-    return socket.create_server((address, port))
+@functools.cache
+def is_ev_reth(binary: Path) -> bool:
+    """Return whether the client has the extensions that ev-node needs. Plain reth gets them from `proxy.py`."""
+    with binary.open("rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as content:
+        return content.find(b"txpoolExt_getTxs") >= 0
 
 
-class _P2pRelay(socketserver.BaseRequestHandler):
-    def handle(self) -> None:
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", _P2P_PORT), 30) as geth:
-            other = {self.request: geth, geth: self.request}
-            while (ready := select.select(list(other), [], [], 60)[0]) and (data := ready[0].recv(1 << 16)):
-                other[ready[0]].sendall(data)
-
-
-def serve_p2p(port: int) -> None:
-    """Relay peers to geth. As with reth, the public ports must belong to this process, or `adopt` refuses it."""
-    socketserver.ThreadingTCPServer.allow_reuse_address = True
-    server = socketserver.ThreadingTCPServer(("0.0.0.0", port), _P2pRelay)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-
-
-class RethApi:
-    """Wraps the translator of `proxy.py` with the responses in which reth differs. `fault` is that file's error."""
-
-    def __init__(self, options: dict[str, str], translator: Any, fault: type[Exception]) -> None:
-        self._options, self._translator, self._fault = options, translator, fault
-
-    def handle(self, method: str, params: list[Any], headers: dict[str, str]) -> Any:
-        if method.startswith("web3_") and not {"web3", "all"} & {*self._options.get("http.api", "web3").split(",")}:
-            raise self._fault({"code": -32601, "message": "Method not found"})
-        if method == "eth_getBlockByNumber" and self._is_pruned(params[0]):
-            raise self._fault({"code": 4444, "message": "pruned history unavailable"})
-        if method.startswith("engine_forkchoiceUpdated"):
-            needed = {_BUILD_ON_ANCESTOR} if any(params[1:]) else {_BUILD_ON_ANCESTOR, _UNWIND}
-            head = params[0]["headBlockHash"]
-            if not needed <= self._options.keys() and self._is_ancestor(head):
-                return {"payloadStatus": {"status": "VALID", "latestValidHash": head}, "payloadId": None}
-        return self._translator.handle(method, params, headers)
-
-    def _height(self) -> int:
-        return int(self._translator.eth.call("eth_blockNumber"), 16)
-
-    def _is_pruned(self, number: str) -> bool:
-        distance = self._options.get("prune.bodies.distance", _MINIMAL_DISTANCE if "minimal" in self._options else "")
-        return bool(distance) and number.startswith("0x") and int(number, 16) < self._height() - int(distance)
-
-    def _is_ancestor(self, block_hash: str) -> bool:
-        block = self._translator.eth.call("eth_getBlockByHash", block_hash, False)
-        if not block or int(block["number"], 16) >= self._height():
-            return False
-        return bool(self._translator.eth.call("eth_getBlockByNumber", block["number"], False)["hash"] == block_hash)
-
-
-def initialize(data: str, chain: str) -> None:
-    """Write the genesis to an empty data directory. A `light:` file has no state, so it needs an initialized one."""
-    if not os.path.isfile(chain.removeprefix("light:")):
-        raise SystemExit(f"Error: the chain file {chain} does not exist")
-    if not os.path.exists(f"{data}/geth/chaindata"):
-        if chain.startswith("light:"):
-            raise SystemExit(f"Error: {chain} cannot initialize {data}")
-        subprocess.run([_GETH, "--datadir", data, "init", chain], check=True)
-
-
-def serve(options: dict[str, str]) -> None:
-    """Serve the JSON-RPC and the Engine API in threads."""
-    proxy = importlib.import_module("proxy")  # only importable inside the image
-    eth, engine = proxy.Geth(_ETH_PORT), proxy.Geth(_ENGINE_PORT)
-    api = RethApi(options, proxy.Translator(eth, engine), proxy.RpcFault)
-    for name, port, backend in (("http", "8545", eth), ("authrpc", "8551", engine)):
-        address = options.get(f"{name}.addr", "127.0.0.1"), int(options.get(f"{name}.port", port))
-        server = ThreadingHTTPServer(address, proxy.handler(api, backend))
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-
-
-def run(options: dict[str, str]) -> int:
-    """Run as an execution client until SIGTERM, and exit after geth has exited."""
-    data, secret = options["datadir"], options["authrpc.jwtsecret"]
-    initialize(data, options["chain"])
-    key, settings = options.get("p2p-secret-key", f"{data}/discovery-secret"), f"{data}/geth.toml"
-    if not os.path.exists(key):
-        with open(key, "w", encoding="ascii") as file:
-            file.write(os.urandom(32).hex())
-    peers = [enode for enode in options.get("trusted-peers", "").split(",") if enode]
-    with open(settings, "w", encoding="ascii") as file:
-        file.write(f"[Node.P2P]\nStaticNodes = {peers}\nTrustedNodes = {peers}\n")
-        file.write(f'ListenAddr = "127.0.0.1:{_P2P_PORT}"\n')
-    command = [
-        *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--nat=none"),
-        f"--nodekey={key}",
-        *("--ipcdisable", "--syncmode=full", "--gcmode=archive"),
-        *("--http", f"--http.port={_ETH_PORT}", "--http.api=eth,net,web3,txpool,debug,testing"),
-        *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),
-    ]
-    with open(f"{data}/lock", "w", encoding="ascii") as _lock, subprocess.Popen(command) as geth:
-        signal.signal(signal.SIGTERM, lambda *_signal: geth.terminate())
-        serve(options)
-        metrics, _colon, metrics_port = options.get("metrics", "127.0.0.1:9001").rpartition(":")
-        open_ports: list[Any] = [
-            listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
-            listen(metrics, int(metrics_port)),
-        ]
-        serve_p2p(int(options.get("port", "30303")))
-        code = geth.wait()
-        del open_ports
-    return code
-
-
-if sys.orig_argv[1:2] == ["node"]:
-    os._exit(run(flags(sys.orig_argv[2:])))
+def without_system_contracts(genesis: str) -> str:
+    """As in the genesis files of ev-node and ev-toolbox. An empty block then changes no state."""
+    document = json.loads(genesis)
+    accounts = {address: account for address, account in document["alloc"].items() if "code" not in account}
+    return json.dumps({**document, "alloc": accounts})

@@ -94,6 +94,10 @@
     chmod 755 /usr/bin/sudo
   vars: {node-5: {ansible_become_password: unused}}
   finds: {no-sudo: node-5}
+- fault: a Python without in-memory files
+  'on': node-4
+  does: echo 'import os; del os.memfd_create' >> "$(python3 -c 'import sitecustomize as s; print(s.__file__)')"
+  finds: {python-incomplete: node-4}
 - fault: an interpreter that is not there
   vars: {node-4: {ansible_python_interpreter: /nowhere/python3}}
   finds: {host-unread: node-4}
@@ -167,7 +171,11 @@
   finds: {swapping: node-2}
 - fault: upgrades that start by themselves
   'on': node-3
-  does: systemd-run --quiet --unit=unattended-upgrades -- sleep 3600
+  does: |
+    cp /bin/true /usr/bin/unattended-upgrade
+    printf '[Timer]\nOnActiveSec=1h\nUnit=basic.target\n' > /run/planted.timer
+    cp --remove-destination /run/planted.timer /etc/systemd/system/apt-daily-upgrade.timer
+    systemctl daemon-reload && systemctl restart apt-daily-upgrade.timer
   finds: {automatic-upgrades: node-3}
 - fault: a policy on a joiner alone
   'on': node-4

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from lab.model import first_block, leases, next_leader, outage, raft_files
+from lab.model import first_block, leases, next_leader, outage, raft_files, self_repair
 from lab.model.handover import Handover
 from lab.model.search import SearchResult, search
 
@@ -134,6 +134,10 @@ def main(argv: Sequence[str] | None = None) -> int:
         read = search(raft_files.State(reads), raft_files.successors, raft_files.violated, raft_files.end)
         print(report(f"The guard reads {', then '.join(reads)}.", read, 0.0), flush=True)
         as_expected = as_expected and read.complete is (reads == raft_files.READ_ORDER)
+    for left_out in ("", *self_repair.CONDITIONS):
+        turns = search(self_repair.State(left_out), self_repair.successors, self_repair.violated, self_repair.end)
+        print(report(f"The same without {left_out}." if left_out else "Members repair themselves.", turns, 0.0))
+        as_expected = as_expected and turns.complete is not bool(left_out)
     return 0 if as_expected else 1
 
 

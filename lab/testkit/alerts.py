@@ -61,11 +61,12 @@ def configure(lab: Settings, directory: Path) -> Path:
 
 
 @contextlib.contextmanager
-def run_prometheus(lab: Settings, directory: Path) -> Iterator[Prometheus]:
-    """Run Prometheus in this context, starting with an empty database."""
+def run_prometheus(lab: Settings, directory: Path, config: Path | None = None) -> Iterator[Prometheus]:
+    """Run Prometheus in this context, starting with an empty database. The default `config` is that of `configure`."""
+    config = config or configure(lab, directory)
     shutil.rmtree(directory / "prometheus", ignore_errors=True)
     record, prometheus = lab.run_dir / "prometheus.pid.json", Prometheus(f"{lab.gateway}:{_PORT}")
-    argv = ["prometheus", f"--config.file={configure(lab, directory)}", f"--web.listen-address={prometheus.address}"]
+    argv = ["prometheus", f"--config.file={config}", f"--web.listen-address={prometheus.address}"]
     argv.append(f"--storage.tsdb.path={directory / 'prometheus'}")
     processes.start(argv, record=record, log=directory / "prometheus.log", env=dict(os.environ))
 

@@ -14,6 +14,7 @@ import http.client
 import itertools
 import json
 import select
+import ssl
 import threading
 import time
 import typing as t
@@ -60,10 +61,27 @@ def client_port(lab: Settings) -> int:
 
 
 class Client:
-    """Sends transactions to a host from outside the cluster, until its `with` block exits."""
+    """Sends transactions to a host from outside the cluster, until its `with` block exits.
 
-    def __init__(self, lab: Settings, host: Host, rate: float = 20.0, address: str = "") -> None:
+    With ``tls_port`` it uses a front end. With ``runs_on`` it is a program on that host.
+    """
+
+    def __init__(
+        self,
+        lab: Settings,
+        host: Host,
+        rate: float = 20.0,
+        address: str = "",
+        *,
+        tls_port: int | None = None,
+        runs_on: Host | None = None,
+        keep_alive: bool = True,
+        changes_state: bool = True,
+    ) -> None:
+        # testapp includes a transaction without "=", but does not execute it.
+        self._prefix = "k=" if changes_state else ""
         self._lab, self._host, self._rate, self._address = lab, host, rate, address or host.address
+        self._tls_port, self._runs_on, self._keep_alive = tls_port, runs_on, keep_alive
         self._first_height = history.height(lab, host) or 1
         self._idle: deque[tuple[http.client.HTTPConnection, float]] = deque()
         self._unused: deque[bytes] = deque()
@@ -72,7 +90,8 @@ class Client:
         self.sent: list[Sent] = []
 
     def __enter__(self) -> Client:
-        self._thread.start()
+        with network.inside(self._runs_on.netns_path) if self._runs_on else contextlib.nullcontext():
+            self._thread.start()
         return self
 
     def __exit__(self, *_error: object) -> None:
@@ -81,13 +100,20 @@ class Client:
         for connection, _opened_at in self._idle:
             connection.close()
 
+    def move_to(self, host: Host) -> None:
+        """Send further requests to another member, as a load balancer would."""
+        self._address = host.address
+
+    def send_again(self, transaction: bytes) -> None:
+        self._unused.append(transaction)
+
     def _transactions(self) -> t.Iterator[bytes]:
         if execution.is_enabled():
             (sender,) = execution.accounts()
             nonce = int(execution.call_rpc(self._host, "eth_getTransactionCount", sender, "pending"), 16)
             return (bytes(sign_transfer(number).raw_transaction) for number in itertools.count(nonce))
         # One key, because the state root of ev-node's test application contains every key.
-        return (f"k={uuid.uuid4().hex}".encode() for _number in itertools.count())
+        return (f"{self._prefix}{uuid.uuid4().hex}".encode() for _number in itertools.count())
 
     def _run(self) -> None:
         due, transactions = time.monotonic(), self._transactions()
@@ -101,12 +127,19 @@ class Client:
             try:
                 connection, opened_at = self._idle.pop()
             except IndexError:
-                return http.client.HTTPConnection(self._address, client_port(self._lab), _TIMEOUT_S), time.time()
+                return self._new_connection(), time.time()
             poller = select.poll()
             poller.register(connection.sock, select.POLLIN)
-            if not poller.poll(0):
+            if not poller.poll(0) and connection.host == self._address:
                 return connection, opened_at
             connection.close()  # the server has closed it, which any client library notices
+
+    def _new_connection(self) -> http.client.HTTPConnection:
+        if not self._tls_port:
+            return http.client.HTTPConnection(self._address, client_port(self._lab), _TIMEOUT_S)
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the lab's certificates are self-signed
+        return http.client.HTTPSConnection(self._address, self._tls_port, timeout=_TIMEOUT_S, context=context)
 
     def _send(self, transaction: bytes) -> None:
         began, (connection, opened_at) = time.time(), self._connection()
@@ -115,6 +148,8 @@ class Client:
         except (OSError, http.client.HTTPException) as failure:
             connection.close()
             error = type(failure).__name__
+        if not self._keep_alive:
+            connection.close()
         if connection.sock:
             self._idle.append((connection, opened_at))
         if error and execution.is_enabled():
@@ -126,10 +161,11 @@ class Client:
         host, seen, height = host or self._host, Counter[bytes](), self._first_height
         accepted, deadline = [each for each in self.sent if not each.error], time.monotonic() + _SETTLE_S
         while True:
+            is_last_try = time.monotonic() > deadline  # reading the blocks can take that long
             tip = chain.wait_for_blocks(self._lab, host, above=height)
             seen.update(each for number in range(height + 1, tip + 1) for each in self._read_block(host, number))
             height, lost = tip, [each for each in accepted if not seen[each.transaction]]
-            if not lost or time.monotonic() > deadline:
+            if not lost or is_last_try:
                 errors = [each for each in self.sent if each.error]
                 twice = [each for each in self.sent if seen[each.transaction] > 1]
                 return Count(len(self.sent), errors, lost, twice, max(each.seconds for each in self.sent))

@@ -33,7 +33,7 @@ cp "$(readlink --canonicalize /usr/bin/python3)" /root/image/usr/bin/ev-reth
 ln /root/image/usr/bin/ev-reth /root/image/usr/bin/python3
 cp --recursive --dereference "$library/." "/root/image$library"
 cp /root/proxy.py "/root/image$library/proxy.py"
-cp /root/reth.py "/root/image$library/sitecustomize.py"
+cp /root/reth_standin.py "/root/image$library/sitecustomize.py"
 ldd /usr/bin/python3 "$library"/lib-dynload/*.so | grep --only-matching --perl-regexp '=> \K/[^ ]*' | sort --unique |
     xargs cp --dereference --target-directory=/root/image/lib
 """
@@ -173,7 +173,7 @@ def _build_dynamic_node(lab: Settings) -> Path:
 def _into_project(lab: Settings, client: str, ports: tuple[int, int], image: str = _IMAGE) -> None:
     """Start the project, with the node using the client at these ports. The lab needs an execution client."""
     host = lab.hosts[0]
-    for name in ("proxy.py", "reth.py"):
+    for name in ("proxy.py", "reth_standin.py"):
         text = Path(execution.__file__).with_name(name).read_text(encoding="utf-8")
         machine.execute(host, ["tee", f"/root/{name}"], stdin=text)
     if execution.needs_proxy():

@@ -15,7 +15,8 @@ from lab.settings import Host, Settings
 
 # Before Debian 13, docker.io includes the command line client.
 _CLIENT = "" if os.environ.get("LAB_DEBIAN") in ("11", "12") else " docker-cli"
-PACKAGES = f"docker-compose docker.io{_CLIENT} podman tmux"
+DOCKER_PACKAGES = f"docker.io{_CLIENT}"
+PACKAGES = f"docker-compose {DOCKER_PACKAGES} podman tmux"
 """The packages that the lab's hosts need for this, see LAB_PACKAGES."""
 
 # systemd-nspawn mounts the cgroup hierarchy read-only, but containers need their own cgroups.
@@ -34,7 +35,6 @@ WantedBy=multi-user.target
 UNIT
 systemctl enable --quiet --now writable-cgroups.service
 """
-# The image has a shell for entrypoint scripts, and the tools that simulate a compromised container.
 _ENGINE = """
 # /proc/sys is read-only too, so Docker 26 cannot disable IPv6 in a container.
 mkdir --parents /etc/systemd/system/docker.service.d
@@ -42,6 +42,9 @@ printf '[Service]\\nEnvironment=DOCKER_ALLOW_IPV6_ON_IPV4_INTERFACE=1\\n' \\
     > /etc/systemd/system/docker.service.d/lab.conf
 systemctl daemon-reload
 systemctl enable --quiet --now containerd.service docker.socket docker.service
+"""
+# The image has a shell for entrypoint scripts, and the tools that simulate a compromised container.
+_IMAGE = """
 mkdir --parents /root/image/usr/bin /root/image/tmp /root/image/bin /root/image/lib /root/image/lib64
 cp @binary@ /root/image/usr/bin/evnode
 [ ! -e @client@ ] || cp @client@ /root/image/usr/bin/geth
@@ -166,12 +169,17 @@ def sh(lab: Settings, host: Host, script: str, names: Mapping[str, str] | None =
     return done.stdout + done.stderr
 
 
-def into_engine(lab: Settings, script: str, names: Mapping[str, str], image: str = "") -> None:
-    """Remove the sequencer's unit, build an image, which the script ``image`` may extend, and run a script."""
-    with network.inside(lab.hosts[0].netns_path):
+def start_docker(lab: Settings, host: Host) -> None:
+    with network.inside(host.netns_path):
         # Docker does not start without IP forwarding, and the host itself cannot enable it.
         Path("/proc/sys/net/ipv4/ip_forward").write_text("1", encoding="ascii")
-    _move(lab, _CGROUPS + _ENGINE + image + _IMPORT + script, names)
+    sh(lab, host, f"set -eu{_CGROUPS}{_ENGINE}")
+
+
+def into_engine(lab: Settings, script: str, names: Mapping[str, str], image: str = "") -> None:
+    """Remove the sequencer's unit, build an image, which the script ``image`` may extend, and run a script."""
+    start_docker(lab, lab.hosts[0])
+    _move(lab, _IMAGE + image + _IMPORT + script, names)
 
 
 def _move(lab: Settings, script: str, names: Mapping[str, str] | None = None) -> None:

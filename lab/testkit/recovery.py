@@ -8,6 +8,7 @@ from __future__ import annotations
 import dataclasses
 import json
 import re
+import shutil
 from collections.abc import Callable
 from pathlib import Path
 
@@ -119,9 +120,11 @@ def prepare_recovery(controller: Controller, witness: Host, secrets: Path, **ext
     machine.execute(witness, ["systemctl", "restart", layout.unit])
     chain.wait_for_blocks(lab, witness, above=1)
     peer_id = chain.node(lab, witness).call("/evnode.v1.P2PService/GetNetInfo", {})["netInfo"]["id"]
+    # The members may have been upgraded.
+    binary = shutil.copy(machine.root(lab.hosts[0]) / layout.binary.lstrip("/"), controller.directory / "node-binary")
     settings: dict[str, object] = {
         "evnode_restore_from": BACKUP,
-        "evnode_program": str(chain.binary(lab)),
+        "evnode_program": str(binary),
         "evnode_restore_secrets": str(secrets),
         "evnode_restore_full_nodes": [f"{witness.address}:{layout.ports['rpc']}"],
         "evnode_extra_peers": [f"/ip4/{witness.address}/tcp/{layout.ports['p2p']}/p2p/{peer_id}"],

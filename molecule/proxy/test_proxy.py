@@ -6,14 +6,16 @@
 
 from __future__ import annotations
 
+import os
 import time
 
 import pytest
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
 from lab import machine
 from lab.shell import wait_for
-from lab.testkit import history, power
+from lab.testkit import history, power, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
 
 HOSTS = 3
@@ -29,6 +31,11 @@ def has_rules(host):
     return "evnode_proxy_" in sh(host, "nft list tables")
 
 
+def gauge_unless(host, expected):
+    found = sh(host, f"curl --silent {host.address}:9310/metrics | grep ^evnode_ha_proxy_serving || true").split()[-1:]
+    return None if found == [expected] else str(found)
+
+
 def client_reasons(controller):
     path = controller.directory / "status.json"
     outcome = controller.run("status", "--tags", "status", "-e", f"evnode_status_file={path}")
@@ -40,12 +47,14 @@ def client_reasons(controller):
 @pytest.fixture
 def run_unnoticed(lab, controller, note):
     def run(name, *arguments):
-        with Client(lab, lab.hosts[0]) as client:
+        host = lab.hosts[0]
+        with Client(lab, host) as outside, Client(lab, host, 5, "127.0.0.1", runs_on=host) as local:
             outcome = controller.run(name, *arguments)
         assert outcome.code == 0, outcome.errors()
-        count = without_first_reset(client.count(), lab)
-        note(f"{name}: {count}")
-        assert (count.errors, count.lost, count.twice) == ([], [], [])
+        for kind, client in (("outside", outside), ("local", local)):
+            count = without_first_reset(client.count(), lab)
+            note(f"{name}, {kind}: {count}")
+            assert (count.errors, count.lost, count.twice) == ([], [], [])
         return outcome
 
     return run
@@ -90,12 +99,28 @@ def test_power_loss_of_the_leader(lab, controller, note):
     assert client_reasons(controller) == []
 
 
+def test_upkeep_of_a_follower(lab, note):
+    leader = power.wait_for_leader(lab)
+    follower = next(host for host in lab.hosts if host != leader)
+    commands = ["restart nftables", "reload nftables", f"restart evnode-proxy-{lab.layout.unit}"]
+    repeats = 10 if os.environ.get("LAB_EXTENDED") else 2
+    count = upkeep.count_during(
+        lab, follower, [f"systemctl reset-failed; systemctl {each}" for each in commands] * repeats
+    )
+    note(f"{repeats} times {', '.join(commands)}: {count}")
+    assert (count.errors, count.lost, count.twice) == ([], [], [])
+    pids = machine.pids(follower, f"evnode-proxy-{lab.layout.unit}.service")
+    assert {procfs.status(pid)["CapEff"].strip("0") for pid in pids} == {""}
+
+
 def test_a_broken_path_is_reported_and_repaired(lab, controller):
     leader = power.wait_for_leader(lab)
     first, second = (host for host in lab.hosts if host != leader)
     sh(first, "nft flush ruleset")
     wait_for("the rules", lambda: None if has_rules(first) else "not loaded", timeout=60)
-    sh(second, f"systemctl stop evnode-proxy-{lab.layout.unit}")
+    sh(second, f"systemctl stop evnode-proxy-{lab.layout.unit}.socket")
+    for host, expected in ((first, "1"), (second, "0")):
+        wait_for("the gauge", lambda host=host, expected=expected: gauge_unless(host, expected), timeout=60)
     sh(leader, f"systemctl stop evnode-watch-{lab.layout.unit}")
     (stopped, why), (silent, why_silent) = client_reasons(controller)
     assert (stopped, silent) == (second.name, leader.name)
@@ -130,4 +155,5 @@ def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):
     assert outcome.code == 0, outcome.errors()
     assert not any(map(has_rules, lab.hosts))
     for host in lab.hosts:
-        assert sh(host, "find /etc -name 'evnode-proxy*' -o -name 'evnode-intercept*' -o -name 'evnode-watch*'") == ""
+        assert sh(host, "find /etc -name '*evnode-proxy*' -o -name 'evnode-intercept*' -o -name 'evnode-watch*'") == ""
+        assert sh(host, "systemctl list-units --all --no-legend 'evnode-proxy*' 'evnode-intercept*'") == ""

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One cluster goes through maintenance, a rebuild, a replacement, a backup and a restore.
+"""One cluster goes through maintenance, a halt, a rebuild, a replacement, a backup and a restore.
 
 The collection is installed from its tarball. The tests build on each other. node-4 is a full node outside the cluster.
 """
@@ -11,6 +11,7 @@ from __future__ import annotations
 import dataclasses
 import re
 import tarfile
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -18,7 +19,7 @@ import pytest
 
 from lab import fleet, machine
 from lab.settings import Host, Settings
-from lab.testkit import history, leaks, power
+from lab.testkit import halt, history, leaks, power
 from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.recovery import destroy_members, download_backup, prepare_recovery, save_secrets, upload_backup
 from lab.testkit.tarball import build_tarball, install_tarball
@@ -37,10 +38,10 @@ def controller(lab: Settings, directory: Path, tarball: Path) -> Controller:
     return install_tarball(members, directory, tarball)
 
 
-def run_playbook(controller: Controller, name: str, *arguments: str) -> Outcome:
+def run_playbook(controller: Controller, name: str, *arguments: str, error: str = "") -> Outcome:
     controller.playbook = f"evnode.sequencer_ha.{name}"
     outcome = controller.run(name, *arguments)
-    assert outcome.code == 0, outcome.errors()
+    assert bool(outcome.code) == bool(error) and error in outcome.text, outcome.errors()
     return outcome
 
 
@@ -80,6 +81,52 @@ def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, 
     power.wait_for_leader(cluster, [host for host in cluster.hosts if host != member])
     assert not machine.pids(member, f"{cluster.layout.unit}.service")
     run_playbook(controller, "resume", "-e", f"evnode_maintenance={member.name}")
+    assert find_problems(cluster) == []
+
+
+def test_a_halt_without_the_sequencer_host_ends_with_a_new_binary_on_all_members(
+    cluster: Settings, controller: Controller, directory: Path
+) -> None:
+    (absent, rebooted, _other), confirmed = cluster.hosts, halt.confirmation(cluster)
+    binary = halt.write_new_binary(cluster, directory)
+    upgrade = (*confirmed, "-e", f"evnode_program={binary}")
+    machine.shutdown(absent)
+    power.wait_for_leader(cluster, cluster.hosts[1:])
+    (last,) = set(map(int, re.findall(r"halted after block (\d+)", run_playbook(controller, "halt", *confirmed).text)))
+    halted_at_ns = time.time_ns()
+    run_playbook(controller, "resume", *upgrade, error=f"{absent.name} missed the halt, and could lead")
+
+    machine.shutdown(rebooted)
+    fleet.power_on(cluster, [absent, rebooted])
+    run_playbook(controller, "migrate", error="The chain is halted")
+    assert set(halt.list_running(cluster)) <= {absent.name}
+    run_playbook(controller, "halt", *confirmed)
+    run_playbook(controller, "resume", *upgrade)
+    assert find_problems(cluster) == []
+    assert halt.list_running(cluster, binary) == [host.name for host in cluster.hosts]
+    before, _may_be_uncommitted, _may_be_pending, after = history.blocks(cluster, absent, last - 1, last + 2)
+    assert before.time_ns < halted_at_ns < after.time_ns
+
+
+@pytest.mark.extended
+def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Controller) -> None:
+    confirmed, late = halt.confirmation(cluster), cluster.hosts[2]
+    run_playbook(controller, "halt", error="To confirm, run")
+    run_playbook(controller, "halt", *confirmed, "--check")
+    assert "Health: healthy" in run_playbook(controller, "status").text
+    run_playbook(controller, "halt", *confirmed)
+    assert run_playbook(controller, "halt", *confirmed).count("changed") == 0
+    run_playbook(controller, "resume", *confirmed, "--check")
+    run_playbook(controller, "resume", *confirmed, "-e", "evnode_program=/usr/bin/true", error="not an ev-node binary")
+    run_playbook(controller, "resume", "-e", f"evnode_maintenance={late.name}", error="Reason: halted")
+    assert halt.list_running(cluster) == []
+
+    machine.shutdown(late)
+    run_playbook(controller, "resume", *confirmed)
+    fleet.power_on(cluster, [late])
+    assert "Reason: partly-halted." in run_playbook(controller, "status").text
+    run_playbook(controller, "resume", *confirmed)
+    assert run_playbook(controller, "resume", *confirmed).count("changed") == 0
     assert find_problems(cluster) == []
 
 

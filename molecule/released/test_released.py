@@ -6,10 +6,11 @@
 from __future__ import annotations
 
 import base64
+import contextlib
 import dataclasses
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -145,11 +146,24 @@ def node_pids(lab: Settings) -> dict[str, set[int]]:
     return {host.name: machine.pids(host, f"{lab.layout.unit}.service") for host in lab.hosts}
 
 
+@contextlib.contextmanager
+def _losing_no_transaction(lab: Settings) -> Iterator[None]:
+    """Send transactions to a follower while its proxy is upgraded."""
+    leader = power.wait_for_leader(lab)
+    follower = next(host for host in lab.hosts if host != leader)
+    with Client(lab, follower, keep_alive=False) as client:
+        yield
+    count = client.count()
+    assert (count.errors, count.lost, count.twice) == ([], [], [])
+    machine.execute(follower, ["systemctl", "is-active", f"evnode-proxy-{lab.layout.unit}.socket"])
+
+
 def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
     """Run without tags. Only a member whose generated settings are outdated may be restarted."""
     settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
     pids, term = node_pids(lab), raft_access.read_term(lab)
-    outcome = cluster.today.run("no-tags")
+    with _losing_no_transaction(lab) if cluster.release == NEWEST else contextlib.nullcontext():
+        outcome = cluster.today.run("no-tags")
     assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
     changed = {host.name: changed_keys(settings[host.name], effective_settings(lab, host)) for host in lab.hosts}
@@ -167,10 +181,14 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
 
 
 def restart(lab: Settings, cluster: Cluster, directory: Path) -> Outcome:
-    """Restart the members with another binary."""
+    """Restart the members with another binary, which also turns on DA polling."""
     binary = directory / "newer"
     binary.write_bytes(chain.binary(lab).read_bytes() + b"newer")
-    return cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={binary}")
+    outcome = cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={binary}")
+    for host in lab.hosts if outcome.code == 0 else ():
+        assert "//evnode-poll@" in effective_settings(lab, host)["da.address"], host.name
+        assert "--evnode.da.start_height=" in machine.execute(host, ["ps", "-eww", "-o", "args="]).stdout, host.name
+    return outcome
 
 
 def replace(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
@@ -207,7 +225,10 @@ def test_the_proxy_of_a_follower_still_reaches_the_leader(lab: Settings, cluster
     if cluster.release != NEWEST:
         pytest.skip("not applicable: this release has no proxy")
     leader = power.wait_for_leader(lab)
-    with Client(lab, next(host for host in lab.hosts if host != leader)) as client:
+    follower = next(host for host in lab.hosts if host != leader)
+    with Client(lab, follower) as client:
+        curl = ["curl", "--fail", "--silent", "--data", "own=port", "http://127.0.0.1:9311/tx"]
+        machine.execute(follower, curl)
         power.wait_for_leader(lab)
     count = client.count()
     assert (count.errors, count.lost) == ([], [])

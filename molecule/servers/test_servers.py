@@ -5,16 +5,18 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 import pytest
 
 from lab import machine
 from lab.settings import Settings
-from lab.testkit import history
+from lab.testkit import history, power, upkeep
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
 DEBIAN = "13"
-PACKAGES = "ufw firewalld sudo-rs"
+PACKAGES = "ufw firewalld sudo-rs rust-coreutils needrestart haproxy python3-apt"
 SETTINGS = {"evnode_seed": "copy"}
 COPY_PORT = 5010
 WITH_COPY_PORT = ("-e", f"evnode_copy_port={COPY_PORT}")
@@ -23,7 +25,24 @@ ALL_HOSTS = """
 for path in /tmp /var/tmp /dev/shm; do mount -t tmpfs -o noexec,nosuid,nodev,mode=1777 tmpfs $path; done
 systemctl disable --now ssh.service
 systemctl enable --now ssh.socket
+for tool in cat date dd env id readlink sleep sync timeout; do ln -s /usr/bin/coreutils /usr/local/bin/$tool; done
+timeout --version | grep -v GNU
 """
+# HAProxy is not installed, and only a local source has it. A second source is gone, and dpkg is locked for 100 s.
+BROKEN_APT = """
+mkdir -p /srv/package/DEBIAN /srv/package/usr/sbin /srv/source && cp /usr/sbin/haproxy /srv/package/usr/sbin/
+dpkg --purge haproxy
+printf 'Package: haproxy\\nVersion: 3\\nArchitecture: all\\nMaintainer: lab\\nDescription: HAProxy\\n' \\
+    | tee /srv/package/DEBIAN/control >/srv/source/Packages
+cd /srv/source && dpkg-deb -Znone --build /srv/package haproxy.deb
+echo "Filename: ./haproxy.deb" >>Packages && stat -c 'Size: %s' haproxy.deb >>Packages
+printf 'SHA256: %.64s\\n' "$(sha256sum haproxy.deb)" >>Packages
+rm -f /etc/apt/sources.list.d/*
+printf 'deb [trusted=yes] file:/srv/%s ./\\n' source gone >/etc/apt/sources.list
+systemd-run python3 -c 'import fcntl, time
+fcntl.lockf(lock := open("/var/lib/dpkg/lock-frontend", "w"), fcntl.LOCK_EX); time.sleep(100)'
+"""
+WITH_PROXY = ("-e", "evnode_client_proxy=true")
 EACH_HOST = {
     "node-1": """
         ufw allow 22/tcp && ufw --force enable
@@ -84,6 +103,43 @@ def test_a_run_without_tags_adds_the_firewall_once_nft_is_installed(lab: Setting
     assert outcome.code == 0, outcome.errors()
     assert controller.report()["missing_protections"] == []
     assert "evnode_raft_" in machine.execute(host, ["nft", "list", "tables"]).stdout
+
+
+def test_the_proxy_is_installed_in_spite_of_apt_and_needs_no_limit_on_members(
+    lab: Settings, controller: Controller
+) -> None:
+    ufw, firewalld, other = lab.hosts
+    machine.execute(other, ["sh", "-ec", BROKEN_APT], timeout=180)
+    machine.execute(ufw, ["sh", "-ec", "ufw allow 9310/tcp; ufw limit 9090/tcp"])
+    ports = ["firewall-cmd", "--add-port=9090/tcp", "--add-port=9310/tcp"]
+    machine.execute(firewalld, ["sh", "-ec", f"{' '.join(ports)}; firewall-cmd --runtime-to-permanent"])
+    limited = controller.run("limited", "--tags", "clients", *WITH_PROXY)
+    assert limited.code != 0 and "cannot reach TCP port 9090 of node-1" in limited.text, limited.errors()
+    assert "without a limit on connections per source" in limited.text
+    machine.execute(ufw, ["ufw", "allow", "9090/tcp"])
+    outcome = controller.run("proxy", *WITH_PROXY)
+    assert outcome.code == 0 and "client proxy of" not in outcome.text, outcome.errors()
+
+
+@pytest.mark.parametrize(
+    ("name", "commands"),
+    [
+        ("node-1", ["ufw reload"] * 5),
+        ("node-2", ["firewall-cmd --reload"] * 5),
+        ("node-3", ["cd /usr/lib/*-linux-gnu; cp libssl.so.3 new; mv new libssl.so.3; needrestart -r a"]),
+    ],
+)
+def test_upkeep_of_a_follower_loses_no_transaction(
+    lab: Settings, controller: Controller, note: Callable[[str], None], name: str, commands: list[str]
+) -> None:
+    host = lab.host(name)
+    if power.wait_for_leader(lab) == host:
+        successor = next(other.name for other in reversed(lab.hosts) if other != host)
+        outcome = controller.run(f"lead-{name}", "--tags", "lead", "-e", f"evnode_leader={successor}", *WITH_PROXY)
+        assert outcome.code == 0, outcome.errors()
+    count = upkeep.count_during(lab, host, commands)
+    note(f"{commands[0]}: {count}")
+    assert count.sent > len(count.errors) and (count.lost, count.twice) == ([], [])
 
 
 def test_the_rollback_keeps_every_block(lab: Settings, controller: Controller) -> None:

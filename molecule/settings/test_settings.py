@@ -20,8 +20,11 @@ from lab.shell import wait_for
 from lab.testkit import history, power
 
 HOSTS = 3
-SETTINGS = {"evnode_watch_port": 9310}
+SETTINGS = {"evnode_self_repair": True}
 BAD_VARIABLE = {"evnode_environment": {"GOMEMLIMIT": "2G"}}
+STANDIN_ONLY = pytest.mark.skipif(
+    bool(os.environ.get("EVNODE_BINARY")), reason="not applicable: only the stand-in can be told to freeze"
+)
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -58,6 +61,49 @@ def kill_the_leader(lab):
 def test_refused_before_anything_is_written(controller, overrides, error):
     outcome = restart(controller, "refused", {"evnode_config_overrides": overrides})
     assert outcome.code != 0 and outcome.count("changed") == 0 and error in outcome.text, outcome.tail()
+
+
+def freeze(lab, host):
+    """Freeze the stand-in's DA-included height. Its node removes the file when it starts at the right DA height."""
+    marker = machine.root(host) / lab.layout.home.lstrip("/") / "standin-freeze"
+    marker.touch()
+    return marker
+
+
+def repair_log(lab, host):
+    return sh(
+        host, f"journalctl --output=cat --unit=evnode-repair-{lab.layout.unit} --unit=evnode-da-{lab.layout.unit}"
+    )
+
+
+@STANDIN_ONLY
+def test_a_frozen_follower_repairs_itself(lab):
+    """Both followers freeze, so that the test need not wait for the turn of one."""
+    leader = power.wait_for_leader(lab)
+    pids = machine.pids(leader, f"{lab.layout.unit}.service")
+    markers = {host.name: freeze(lab, host) for host in lab.hosts if host != leader}
+
+    def frozen():
+        logs = [repair_log(lab, lab.host(name))[-300:] for name in markers]
+        return f"frozen: {logs}" if all(marker.exists() for marker in markers.values()) else None
+
+    wait_for("a repair", frozen, timeout=600, interval=2)
+    (repaired,) = (lab.host(name) for name, marker in markers.items() if not marker.exists())
+    for marker in markers.values():
+        marker.unlink(missing_ok=True)
+    assert "Restarting the node, because its DA-included height is frozen (repair 1)" in repair_log(lab, repaired)
+    assert machine.pids(power.wait_for_leader(lab), f"{lab.layout.unit}.service") == pids
+
+
+@pytest.mark.extended
+@STANDIN_ONLY
+def test_a_frozen_leader_hands_over_and_repairs_itself(lab):
+    leader = power.wait_for_leader(lab)
+    marker = freeze(lab, leader)
+    wait_for("a repair", lambda: repair_log(lab, leader)[-300:] if marker.exists() else None, timeout=600, interval=2)
+    assert "Transferring leadership to" in repair_log(lab, leader)
+    assert power.wait_for_leader(lab) != leader
+    assert history.find_double_signing(lab) == []
 
 
 def test_a_failure_on_the_last_member_reverts_all(lab, controller):
@@ -109,9 +155,9 @@ def test_services_and_monitoring_follow_a_new_block_time(lab, controller, direct
     outcome = restart(controller, "block-time", settings)
     assert outcome.code == 0, outcome.errors()
     for host in lab.hosts:
-        assert sh(host, "ps -ww -C python3 -o args=").count('"block_time_s": 0.8') == 2, host.name
+        assert sh(host, "ps -ww -C python3 -o args=").count('"block_time_s": 0.8') == 3, host.name
     (job,) = yaml.safe_load((directory / "evnode-scrape.yml").read_text(encoding="utf-8"))["scrape_configs"]
-    assert job["static_configs"] == [{"targets": [f"{host.address}:9310" for host in lab.hosts]}]
+    assert [group["targets"] for group in job["static_configs"]] == [[f"{host.address}:9310" for host in lab.hosts]]
     subprocess.run(["promtool", "check", "rules", directory / "evnode-alerts.yml"], check=True)
 
 
@@ -147,7 +193,9 @@ def test_maintenance(lab, controller):
 
 
 @pytest.mark.extended
-@pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in does not freeze")
+@pytest.mark.skipif(
+    not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in does not freeze by itself"
+)
 def test_a_rollback_repairs_a_frozen_sequencer_host(lab, controller):
     """The host becomes the leader before it has read the last submissions."""
     host, other = lab.hosts[:2]

@@ -10,6 +10,10 @@
     - name: "Skip: this member is down, and the others have a quorum"
       ansible.builtin.meta: end_host
       when: inventory_hostname in discovery_chain.down
+    - name: Suspend self-repair
+      ansible.builtin.import_role:
+        name: evnode.sequencer_ha.lock
+        tasks_from: backup.yml
     - name: Copy the data while the follower runs
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml

@@ -1,5 +1,5 @@
 ---
-- name: End the maintenance of a member
+- name: End a maintenance or a halt
   hosts: evnode_members
   strategy: ansible.builtin.linear
   gather_facts: false
@@ -8,12 +8,12 @@
     - name: "Skip: this host could not be queried"
       ansible.builtin.meta: end_host
       when: inventory_hostname in discovery_chain.unread
-    - name: Start the member
+    - name: Start the member or the chain
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
         stage_role: maintenance
-        stage_tasks: resume
+        stage_tasks: "{{ 'resume' if evnode_maintenance | default('', true) else 'resume_chain' }}"
         stage_left: Fix the error above and run the same command again.
     - name: Release the run lock
       ansible.builtin.import_role:

@@ -8,11 +8,13 @@
   become: true
   ignore_unreachable: true # this play handles unreachable hosts
   tags: [cutover]
+  vars:
+    stage_hides_tag: true # nothing is cut over here
   tasks:
     - name: "Skip: no member has to start before the others"
       ansible.builtin.meta: end_play
       when: not discovery_chain.outage or ansible_check_mode
-    - name: Start members under a run lock of their own # preflight may refuse the rest of the run
+    - name: Start members under a run lock of their own # the rest of the run may be refused
       when: not discovery_self.unreachable | default(false)
       block:
         - name: Start the members that cannot double-sign
@@ -25,6 +27,11 @@
             name: evnode.sequencer_ha.lock
             tasks_from: release.yml
             rolespec_validate: false
+    - name: Report the recovery and skip the other stages
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.raft_bootstrap
+        tasks_from: outage_end.yml
+      when: discovery_chain.unread | length > 0 and (raft_bootstrap_recovery | default({})).start | default([]) | length > 0
 
 - name: Run preflight checks
   ansible.builtin.import_playbook: preflight.yml

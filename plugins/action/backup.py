@@ -77,7 +77,7 @@ class ActionModule(ActionBase):
             return t.cast("_T", backup_config.mask_values(run.settings.hide(data), secrets))
 
         command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
-        document = flags.mask_settings(hide(node_yaml.load(contents["evnode.yaml"])))
+        document = flags.mask_settings(hide(node_yaml.load(backup_config.drop_polling(contents["evnode.yaml"]))))
         files = {
             f"{CONFIG}/{backup_config.GENESIS}": contents.pop(backup_config.GENESIS),
             f"{CONFIG}/evnode.yaml": node_yaml.dump(document).encode(),

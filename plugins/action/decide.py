@@ -6,15 +6,18 @@ from __future__ import annotations
 
 import typing as t
 
+from ansible import constants as C
 from ansible import context
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.decisions import DECISIONS, decide
 from ..plugin_utils._action.remote import secrets_hidden
+from ..plugin_utils._findings.finding import HEALTHY
 from ..plugin_utils._findings.typed_command import localize
 from ..plugin_utils._health.summary import write_file, write_status_file
-from ..plugin_utils._output.visible import visible_data
+from ..plugin_utils._output import live
+from ..plugin_utils._output.visible import visible, visible_data
 from ..plugin_utils._run.run import Run
 from ..plugin_utils._run.vault import mask_result
 
@@ -56,6 +59,11 @@ class ActionModule(ActionBase):
                 write_file(path, text, "evnode_monitoring_dir")
         except HaError as exc:
             decision["failure"] = f"{decision['failure']} {exc.message}".lstrip()
+        health = decision.get("health") if options["about"] == "summarize_run" else None
+        if health and health["state"] != HEALTHY and not live.shows_health:
+            # Another callback may hide the task that prints it, for example with display_ok_hosts=false. Since
+            # ansible-core 2.19, that also hides a warning(), which becomes a part of the task's result.
+            self._display.display(f"[WARNING]: {visible(health['summary'])}", color=C.COLOR_WARN, stderr=True)
         if decision.get("warning"):
             self._display.warning(f"Deprecated settings: {decision['warning']}")
         if decision.get("single_run_settings"):

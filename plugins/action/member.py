@@ -21,6 +21,7 @@ from ..plugin_utils._config.original import has_own_unit
 from ..plugin_utils._run.run import Run
 
 _NEED_MATERIAL = ("prepared", "installed", "inspected", "sealed", "data_moved")
+_INSTALL_SERVICES = ("inspected", "services_installed")
 
 
 class ActionModule(ActionBase):
@@ -54,6 +55,10 @@ def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
     }
     if state in ("installed", "inspected"):
         options.update(_from_original(run, run.host))
+    if state in (*_INSTALL_SERVICES, "leadership_transferred") and (client := _execution_client(run)):
+        options["client"] = client
+    if state in ("installed", *_INSTALL_SERVICES) and run.settings.get("evnode_self_repair"):
+        options.update(self_repair=True, intake_ports=run.settings.get("evnode_intake_ports", run.host))
     if state == "config_checked":
         options["files"] = base64.b64encode(sources.yaml_to_validate(run, run.host)).decode()
     if state == "inspected":
@@ -62,6 +67,13 @@ def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
         options["files"] = pack_request({"files": build_file_set(run, final, on_disk).files, "based_on": on_disk})
         options["run_key"] = run.variable("discovery_run_key")
     return options
+
+
+def _execution_client(run: Run) -> dict[str, str] | None:
+    """Return this host's execution client, if the inventory names its unit."""
+    unit = str(run.settings.get("evnode_execution_service") or "").strip().removesuffix(".service")
+    url = run.chain["execution_rpc"].get(run.host) if unit else None
+    return {"unit": unit, "url": url} if url else None
 
 
 def _from_original(run: Run, name: str) -> dict[str, t.Any]:

@@ -56,7 +56,7 @@ class ActionModule(ActionBase):
             reading = Reading(raw, overrides)
             if options["config"]:
                 result.update(_first_configuration(run) or _configuration(answer, reading, options["material"]))
-                result.update({key: answer.get(key) for key in ("client_path", "maintenance", "member_units")})
+                result.update({key: answer.get(key) for key in ("client_path", "maintenance", "halt", "member_units")})
             elif options["material"]:
                 return {**result, "changed": False, "material": reading.material()}
             probed: ProbeResult | None = {} if options["judge"] else None

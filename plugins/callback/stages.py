@@ -77,7 +77,7 @@ class CallbackModule(CallbackBase):
         self._stages, self._changed = Stages(), "changed"
         # ansible-runner, which AWX uses, runs Ansible in a terminal that nobody watches.
         watched = sys.stdout.isatty() and "ORIGINAL_STDOUT_CALLBACK" not in os.environ
-        _live.on = watched
+        _live.on, _live.shows_health = watched, True
         self._columns = self._display.columns if watched else 0
         self._pid, self._has_ended = os.getpid(), False
         atexit.register(self._print_interrupted)
@@ -112,7 +112,8 @@ class CallbackModule(CallbackBase):
         stage.printed = len(stage.messages)
 
     def v2_playbook_on_play_start(self, play: t.Any) -> None:
-        self._show(self._stages.play(play.get_name().strip(), play.tags))
+        tags = () if play.vars.get("stage_hides_tag") else play.tags
+        self._show(self._stages.play(play.get_name().strip(), tags))
         self._changed = "would be changed" if play.check_mode else "changed"
 
     def v2_playbook_on_task_start(self, task: t.Any, is_conditional: bool) -> None:
@@ -152,7 +153,9 @@ class CallbackModule(CallbackBase):
         summary = str((stats.custom.get("_run") or {}).get("evnode_summary") or "")
         failures = " ".join(text for stage in self._stages.all for text in stage.failures)
         took = _span(self._stages.all[-1].ended - self._stages.began) if self._stages.all else "0 s"
-        if failures:
+        if failures and self._stages.resumed:
+            self._print(f"Block production has resumed. The run ended incomplete after {took}.", C.COLOR_WARN)
+        elif failures:
             self._print(f"FAILED after {took}. Add -v to see every task.", C.COLOR_ERROR)
         else:
             rehearsal = " Check mode: nothing was changed." if self._changed != "changed" else ""

@@ -25,11 +25,12 @@ options:
         the other members. V(inspected) returns what the other states would change. These three change nothing.
       - V(peered) writes or removes the peers of the execution client. On a member, they apply after its next restart.
       - V(leader_served) installs the watch service for C(/leader). It triggers no election until the cluster is final.
-      - V(proxy_started) starts or reloads the proxy, and fails unless it reaches every running member.
+      - V(proxy_keyed) creates the key with which the proxy reaches the leader's loopback ports. It stays on the host.
+      - V(proxy_started) starts or reloads the proxy. V(proxy_tested) fails unless it reaches every running member.
       - V(proxy_switched) hands the client ports to the proxy, or removes a proxy that is no longer wanted.
     type: str
     required: true
-    choices: [read, probed, inspected, peered, leader_served, proxy_started, proxy_switched]
+    choices: [read, probed, inspected, peered, leader_served, proxy_keyed, proxy_started, proxy_tested, proxy_switched]
   member:
     description: This host's C(name), the C(cluster), the sequencer's C(profile), the C(run) and the C(watch_port).
     type: dict

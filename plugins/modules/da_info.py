@@ -78,6 +78,7 @@ progress:
     - The node's C(height), and the heights up to which blocks were C(submitted) and C(included).
     - C(submit_lag_s) and C(include_lag_s) are the time spans of the blocks that are waiting for each.
     - C(first_da_height) and C(included_da_height) are the DA heights of the first and the latest included block.
+    - With O(mode=single), C(is_advancing) is whether an included height that is far behind rises within 8 s.
   returned: if the node responds at O(rpc_address)
   type: dict
 submission:
@@ -93,12 +94,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.da import probe_member, probe_unprivileged, wait_for_submission
+from ..module_utils._facts.da import probe_member, probe_unprivileged, read_da_status, wait_for_submission
 from ..module_utils._node.da_client import OK, DaSettings
-from ..module_utils._node.da_progress import read_progress
-from ..module_utils._node.rpc import NodeClient, RpcError
-
-_NODE_TIMEOUT_S = 10.0
+from ..module_utils._node.rpc import RpcError
 
 
 def main() -> None:
@@ -127,7 +125,7 @@ def main() -> None:
             result["current_access"] = probe_member(params["unit"])
     if params["rpc_address"]:
         with contextlib.suppress(RpcError):  # other checks report a node that does not respond
-            result["progress"] = read_progress(NodeClient(params["rpc_address"], total=_NODE_TIMEOUT_S))
+            result["progress"] = read_da_status(params["rpc_address"], None, measures=params["mode"] == "single")
     module.exit_json(changed=False, **result)
 
 

@@ -192,6 +192,10 @@ options:
   run_key:
     description: The key for the checksums of O(state=inspected). Set by the action plugin.
     type: str
+  self_repair:
+    description: Whether the member repairs its DA problems itself. It needs O(watch_port). Set by the action plugin.
+    type: bool
+    default: false
   keep_running_guard:
     description: With O(state=services_installed), change nothing if the guard is running, and return RV(is_outdated).
     type: bool
@@ -302,6 +306,7 @@ def main() -> None:
             "files": {"type": "str", "no_log": True},
             "run_key": {"type": "str", "no_log": True},
             "keep_running_guard": {"type": "bool", "default": False},
+            "self_repair": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

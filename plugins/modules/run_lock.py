@@ -18,6 +18,7 @@ description:
     has exited, or if the SSH connection that acquired it no longer exists. A reboot of the member clears the lock.
   - Acquiring the lock also cleans up after an interrupted copy of chain data. Releasing it stops the test connections
     of the Raft firewall.
+  - A member that is repairing itself holds the lock too. The module waits up to four minutes for it.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
 attributes:
@@ -39,8 +40,9 @@ options:
       - V(present) acquires the lock. V(absent) releases it if this run holds it, and does nothing otherwise.
       - V(interruptible) lets a run with O(urgent) take the lock over, and V(exclusive) ends that. Both fail if this run
         no longer holds the lock.
+      - V(backup) takes no lock, but keeps the member from repairing itself until V(absent) or for O(timeout).
     type: str
-    choices: [present, absent, interruptible, exclusive]
+    choices: [present, absent, interruptible, exclusive, backup]
     default: present
     version_added: 1.1.0
   unit:
@@ -68,6 +70,10 @@ options:
     type: bool
     default: false
     version_added: 1.1.0
+  timeout:
+    description: With O(state=backup), the seconds after which the backup counts as aborted.
+    type: float
+    default: 86400
   controller:
     description: Set by the action plugin. Do not set it yourself.
     type: dict
@@ -97,7 +103,14 @@ from ..module_utils._handover.settings import busy
 from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
 from ..module_utils._system.errors import HaError
-from ..module_utils._system.lock import acquire, is_local_controller, release, set_interruptible
+from ..module_utils._system.lock import (
+    acquire,
+    announce_backup,
+    end_backup,
+    is_local_controller,
+    release,
+    set_interruptible,
+)
 from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, connection_test_unit, lock_path
 from ..module_utils._system.process import run
 from ..module_utils._system.trusted_path import join
@@ -116,7 +129,7 @@ def main() -> None:
         argument_spec={
             "state": {
                 "type": "str",
-                "choices": ["present", "absent", "interruptible", "exclusive"],
+                "choices": ["present", "absent", "interruptible", "exclusive", "backup"],
                 "default": "present",
             },
             "unit": {"type": "str", "required": True},
@@ -124,6 +137,7 @@ def main() -> None:
             "mode": {"type": "str"},
             "take_over": {"type": "bool", "default": False},
             "urgent": {"type": "bool", "default": False},
+            "timeout": {"type": "float", "default": 86400},
             "controller": {"type": "dict", "default": {}},
         },
         supports_check_mode=True,
@@ -141,7 +155,11 @@ def main() -> None:
     if module.check_mode:
         module.exit_json(**result)
     try:
+        if params["state"] == "backup":
+            announce_backup(path, params["run"], params["timeout"])
+            module.exit_json(**result)
         if params["state"] == "absent":
+            end_backup(path, params["run"])
             if os.path.exists(path) and release(path, this_run):  # release() would create the directory
                 # The Raft firewall's test connections are needed until the last member has its rules.
                 with contextlib.suppress(HaError):

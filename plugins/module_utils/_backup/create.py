@@ -16,8 +16,8 @@ import functools
 import json
 import os
 import shutil
+import stat
 import subprocess
-import tempfile
 import time
 import typing as t
 
@@ -30,8 +30,9 @@ from .._node import version
 from .._store_copy import archive, checkpoint, estimate, transfer
 from .._system import disk
 from .._system.as_account import as_account
-from .._system.files import fsync_dir, make_dirs, read_bytes, write_atomic
+from .._system.files import FileError, fsync_dir, make_dirs, read_bytes, write_atomic
 from .._system.paths import RUNTIME_DIR, STATE_DIR
+from .._system.process import capped_output_file, read_capped_output
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join, require_trusted
@@ -48,6 +49,7 @@ if t.TYPE_CHECKING:
 # The exit code of tar if files changed or vanished while it read them.
 _FILES_CHANGED = 1
 _MAX_MESSAGE = 4096
+_PEER_ID_DIGITS = 8
 
 
 class Backup(t.NamedTuple):
@@ -65,8 +67,12 @@ class Backup(t.NamedTuple):
 
     @property
     def partial(self) -> TrustedPath:
-        """Hidden, so that a shell pattern in the operator's upload job does not match it."""
-        return join(require_trusted(self.directory), f".{self.unit}.partial")
+        """Hidden, so that a shell pattern in the operator's upload job does not match it.
+
+        The peer ID keeps members apart on a network share, where the lock of a directory holds only on one host.
+        """
+        member = str(self.profile.get("peer_id"))[-_PEER_ID_DIGITS:]
+        return join(require_trusted(self.directory), f".{self.unit}.{member}.partial")
 
     @property
     def work_dir(self) -> TrustedPath:
@@ -90,10 +96,12 @@ def check_feasible(backup: Backup, stop: StopPolicy) -> str:
 def copy_live(backup: Backup) -> None:
     """Copy the data while the node runs. What an interrupted backup has left is removed first."""
     stores = backup.stores()
-    make_dirs(require_trusted(backup.directory), mode=0o700)
+    directory = require_trusted(backup.directory)
+    make_dirs(directory, mode=0o700)
     with _exclusive(backup):
+        _remove_tree(join(directory, f".{backup.unit}.partial"))  # its name up to version 1.1.0
         _remove_tree(backup.partial)
-        make_dirs(backup.partial, mode=0o700)
+        _make_private_directory(backup.partial, 0, 0)
         # The checkpoint takes every file that is newer than this one.
         _remove_tree(backup.work_dir)
         make_dirs(backup.work_dir, mode=0o700)
@@ -156,31 +164,50 @@ def copy_store(store: Directory, target: TrustedPath, timeout: float, *, changed
     The account cannot enter the backup, so the process gets an open descriptor of the target directory.
     """
     account = store.account
-    make_dirs(target, mode=0o700, uid=account.uid, gid=account.gid)
+    _make_private_directory(target, account.uid, account.gid)
     with _opened(target) as descriptor:
-        as_account(
-            account,
-            functools.partial(_copy_into, descriptor, store, timeout, changed),
-            limit=timeout + 60,
-            stream=descriptor,
-        )
+        copy = functools.partial(_copy_into, descriptor, store, timeout, changed)
+        try:
+            as_account(account, copy, limit=timeout + 60, stream=descriptor)
+        except OSError as exc:
+            raise BackupError(
+                f"{store.user} cannot write the backup to {target}: {exc.strerror}. Check the free space there, and "
+                "that a FUSE mount has the option allow_other"
+            ) from exc
+
+
+def _make_private_directory(path: TrustedPath, uid: int, gid: int) -> None:
+    """A network share may refuse or ignore owners and modes, and would then expose the backup."""
+    remedy = (
+        "Set evnode_backup_dir to a file system that keeps owners and modes, such as a local disk or NFS with "
+        "no_root_squash"
+    )
+    try:
+        make_dirs(path, mode=0o700, uid=uid, gid=gid)
+    except FileError as exc:
+        raise BackupError(f"{exc.message}. {remedy}") from exc
+    status = os.stat(path)
+    owner, mode = status.st_uid, stat.S_IMODE(status.st_mode)
+    if owner != uid or mode & 0o077:
+        raise BackupError(f"{path} should have owner {uid} and mode 0700, but has {owner} and {mode:04o}. {remedy}")
 
 
 def _copy_into(target: int, store: Directory, timeout: float, changed: bool) -> None:
     os.fchdir(target)
     environment = {"PATH": os.environ["PATH"], "SSH_ORIGINAL_COMMAND": "changed" if changed else "everything"}
-    with tempfile.TemporaryFile(dir=".") as log:
+    with capped_output_file() as log:  # without O_TMPFILE, a temporary file here needs a path that only root can use
         argv = ["/bin/sh", "-c", transfer.render_send_script(store)]
         with subprocess.Popen(argv, cwd="/", env=environment, stdout=subprocess.PIPE, stderr=log) as tar:
             try:
                 stream = archive.Stream(t.cast("t.IO[bytes]", tar.stdout).fileno(), timeout)
                 size = archive.receive(stream, store.kept, changed=changed)
-                tar.wait(60)
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    tar.wait(60)
             finally:
                 tar.kill()
         if size is None or tar.returncode not in ((0,) if changed else (0, _FILES_CHANGED)):
-            log.seek(0)
-            reason = log.read(_MAX_MESSAGE).decode(errors="replace").strip() or "the archive is incomplete"
+            output = read_capped_output(log)[:_MAX_MESSAGE]
+            reason = output.decode(errors="replace").strip() or "the archive is incomplete"
             raise BackupError(f"Cannot read {store.path}: {reason}")
 
 

@@ -27,7 +27,7 @@ from .._node.da_progress import included_height
 from .._node.rpc import NodeClient, RpcError
 from .._operations import binary_export, states
 from .._store_copy import transfer
-from .._system import systemd
+from .._system import disk, systemd
 from .._system.as_account import Account, as_account, with_account
 from .._system.files import sha256_file
 from .._system.process import run
@@ -102,7 +102,9 @@ def _copy_data(plan: Plan, *, only_client: bool) -> None:
 
 def _copy_store(source: TrustedPath, store: Directory, timeout: float) -> None:
     """Root reads the backup, and the store's account writes, confined to its directory."""
-    argv = ["tar", "--create", "--format=gnu", "--sparse", "--hard-dereference", "--file=-", "-C", source, "."]
+    # Some FUSE mounts report no allocated blocks for any file, and tar would then send only holes.
+    sparse = ["--sparse"] if disk.allocated_bytes(source) else []
+    argv = ["tar", "--create", "--format=gnu", *sparse, "--hard-dereference", "--file=-", "-C", source, "."]
     with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as tar:
         try:
             size = transfer.receive(store, t.cast("t.IO[bytes]", tar.stdout), timeout, 0, False)

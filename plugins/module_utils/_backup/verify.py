@@ -44,7 +44,10 @@ def open_backup(path: str) -> TrustedPath:
     """Return the path of a backup that no account but root can change. Its files keep the owners of the old host."""
     backup = require_trusted(path)
     if stat.S_IMODE(os.stat(backup).st_mode) & 0o077:
-        raise BackupError(f"Accounts other than root can enter the backup {path}. Run: chmod 700 {shlex.quote(path)}")
+        raise BackupError(
+            f"Accounts other than root can enter the backup {path}. If it is on a share with fixed modes, use a "
+            f"local copy. Otherwise run: chmod 700 {shlex.quote(path)}"
+        )
     return backup
 
 

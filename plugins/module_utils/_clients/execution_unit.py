@@ -12,15 +12,12 @@ import typing as t
 
 from .._execution_client.source import SETTINGS, SourceError, find_unit, read_environment_file
 from .._facts import client_unit, discovery
-from .._member.client_peers import FLAGS_VARIABLE, read_peers
+from .._member.client_peers import FLAGS_VARIABLE, is_managed_client, read_peers
 from .._member.member import Member
 from .._node.client_flags import LISTENERS, Listener, parse_flags
 from .._node.enode import derive_id
 from .._system.as_account import Account, read_file
 from .._system.errors import HaError
-from .._system.files import read_bytes
-from .._system.paths import ADOPTED_CLIENT_MARK, MARK
-from .._system.trusted_path import join
 
 _KEYS = {
     "geth": ("nodekeyhex", "nodekey", "geth/nodekey"),
@@ -41,6 +38,7 @@ class ExecutionUnit(t.NamedTuple):
     account: Account
     pid: int
     is_managed: bool
+    binary: str = ""
 
     def port_of(self, listener: Listener) -> int:
         text = self.flags.get(listener.port, "")
@@ -79,8 +77,7 @@ def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
     kind, data_dir = client_unit.kind_of(raw["binary"]), client_unit.data_dir(raw["arguments_by_root"])
     if not kind or not data_dir:
         raise HaError(f"{unit}.service does not run geth or reth with --datadir; check evnode_execution_service")
-    text = (read_bytes(join(member.unit_dir, f"{unit}.service")) or b"").decode("utf-8", "replace")
-    account, is_managed = discovery.rights_of(raw["account"]), text.startswith((MARK, ADOPTED_CLIENT_MARK))
+    account, is_managed = discovery.rights_of(raw["account"]), is_managed_client(unit, member.unit_dir)
     # Such a file overrides the drop-in with the peers, and its variables may come from a container.
     for path in (name.removeprefix("-") for name in raw["unit_settings"]["environment_files"]):
         if is_managed and FLAGS_VARIABLE in read_environment_file(path, account):
@@ -94,4 +91,5 @@ def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
         account,
         raw["process"]["pid"] if raw["process"] else 0,
         is_managed=is_managed,
+        binary=str(raw["binary"]),
     )

@@ -14,13 +14,13 @@ from .._member.client_proxy import read_proxy
 from .._member.member import Member
 from .._services import member_services
 from .._system.errors import HaError
-from .._types.clients import ClientHost, PeerSpec, ProxySpec
-from . import peering, proxy
+from .._types.clients import ClientHost, PeerSpec, ProxyHost, ProxySpec
+from . import peering, proxy, proxy_host
 from .execution_unit import read_execution_unit
 
 
 class Request(t.NamedTuple):
-    """The options of the module. A spec is None if that part has to be absent."""
+    """The options of the module. A spec is None if that part has to be absent. ``host``: this host's reading."""
 
     member: Member
     check: bool
@@ -31,6 +31,7 @@ class Request(t.NamedTuple):
     is_finalized: bool
     running: t.Sequence[str]
     proxy: ProxySpec | None
+    host: ProxyHost | None
     peers: PeerSpec | None
 
 
@@ -45,7 +46,7 @@ def read_host(request: Request) -> dict[str, t.Any]:
         except HaError as exc:
             host["peer_error"] = exc.message
     if "proxy" in request.parts:
-        host["proxy"] = proxy.inspect_host(member, client, request.reserved_ports)
+        host["proxy"] = proxy_host.inspect_host(member, client, request.reserved_ports)
     return {"host": host}
 
 
@@ -66,18 +67,36 @@ def serve_leader(request: Request) -> dict[str, t.Any]:
     return {"changes": member_services.remove(member, check=check)}
 
 
+def create_proxy_key(request: Request) -> dict[str, t.Any]:
+    is_needed = request.proxy and request.proxy["relays"]
+    return {"changes": proxy.create_key(request.member, check=request.check) if is_needed else []}
+
+
 def start_proxy(request: Request) -> dict[str, t.Any]:
-    spec = request.proxy
-    return {"changes": proxy.start(request.member, spec, request.running, check=request.check) if spec else []}
+    spec, host = request.proxy, request.host
+    if not spec or not host:
+        return {"changes": []}
+    return {"changes": proxy.start(request.member, spec, host, request.running, check=request.check)}
+
+
+def test_proxy(request: Request) -> dict[str, t.Any]:
+    member, spec, host = request.member, request.proxy, request.host
+    if spec and host and not request.check:
+        proxy.test(member, proxy.describe(member, spec, host), request.running)
+    return {}
 
 
 def switch_proxy(request: Request) -> dict[str, t.Any]:
     member, check, spec = request.member, request.check, request.proxy
-    return {"changes": proxy.enable(member, spec, check=check) if spec else proxy.remove(member, check=check)}
+    if not spec:
+        return {"changes": proxy.remove(member, check=check)}
+    if not request.host:
+        raise HaError(f"The client ports of {member.name} have not been read. Run the same command again.")
+    return {"changes": proxy.enable(member, proxy.describe(member, spec, request.host), check=check)}
 
 
 def list_pending(request: Request) -> dict[str, t.Any]:
-    steps = (set_peers, start_proxy, switch_proxy)
+    steps = (set_peers, create_proxy_key, start_proxy, switch_proxy)
     return {"pending": [change for step in steps for change in step(request._replace(check=True))["changes"]]}
 
 
@@ -87,6 +106,8 @@ STATES: dict[str, t.Callable[[Request], dict[str, t.Any]]] = {
     "inspected": list_pending,
     "peered": set_peers,
     "leader_served": serve_leader,
+    "proxy_keyed": create_proxy_key,
     "proxy_started": start_proxy,
+    "proxy_tested": test_proxy,
     "proxy_switched": switch_proxy,
 }

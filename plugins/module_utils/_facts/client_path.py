@@ -6,26 +6,30 @@
 
 from __future__ import annotations
 
-import csv
 import ipaddress
 import os
 import typing as t
 from urllib.parse import urlsplit
 
+from .._member import listeners, proxy_key
 from .._member.client_peers import Peers, read_peers
-from .._member.client_proxy import BACKEND, STATS_PATH, Proxy, proxy_directory, proxy_table, read_proxy
+from .._member.client_proxy import HEALTH_PATH, KEY_HEADER, Proxy, proxy_directory, proxy_table, read_proxy
+from .._member.proxy_probe import ProxyError, probe_client_ports, read_leader_checks
+from .._node.client_flags import LISTENERS
 from .._node.http_client import HttpError, request
+from .._system.host_port import join_address
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import ESTABLISHED, tcp_sockets
-from .._system.service_names import PROXY, service_unit
+from .._system.procfs import ESTABLISHED, LISTEN, listening_sockets_of, tcp_sockets
+from .._system.systemd import read_main_pid
 from .._system.wait import wait_until
 from .._types.clients import ClientPathStatus, PeerStatus, ProxyStatus
 from .port import Target, connect
+from .wrapper import node_process
 
 _LEADER_TIMEOUT_S = 3.0
-_RESPONDED = ("L7OK", "L7STS")
-"""HAProxy's results of a health check that got an HTTP response."""
+_CONNECTIONS = 8
+"""A proxy opens a connection for each request, and ``ufw limit`` admits five."""
 
 
 def list_installed(unit: str) -> list[str]:
@@ -35,11 +39,12 @@ def list_installed(unit: str) -> list[str]:
     return [name for name, is_installed in parts.items() if is_installed]
 
 
-def read_client_path(unit: str, run: Runner = _run) -> ClientPathStatus:
+def read_client_path(unit: str, execution_url: str | None, run: Runner = _run) -> ClientPathStatus:
     proxy, peers = read_proxy(unit), read_peers(unit)
     return {
         "proxy": _read_enabled_proxy(unit, proxy, run) if proxy else None,
         "peers": _read_peers(peers, run) if peers and peers.is_enabled else None,
+        "loopback_ports": _list_loopback_ports(unit, execution_url, run),
     }
 
 
@@ -50,8 +55,14 @@ def _read_enabled_proxy(unit: str, proxy: Proxy, run: Runner) -> ProxyStatus:
         timeout=_LEADER_TIMEOUT_S,
         interval=0.3,
     ).last
+    status["moved"] = listeners.list_moved_ports(proxy)
     if not are_rules_loaded(unit, run):
         status["error"] = "its nftables rules are not loaded, so clients reach this host's own node"
+    elif not status["error"] and not status["is_outdated"]:
+        try:
+            probe_client_ports(proxy)
+        except ProxyError as exc:
+            status["error"] = exc.message
     return status
 
 
@@ -60,37 +71,58 @@ def are_rules_loaded(unit: str, run: Runner = _run) -> bool:
 
 
 def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
-    """Return the results of HAProxy's own health checks, and connect to every member's client ports."""
+    """Return the results of HAProxy's own health checks, and connect to every member as HAProxy does."""
     status: ProxyStatus = {
         "ports": proxy.ports,
         "watch_port": proxy.watch_port,
         "error": None,
         "leaders": [],
         "unreached": {},
+        "moved": [],
+        "is_outdated": proxy.uid is None,
     }
     try:
-        text = request(f"http://127.0.0.1:{proxy.port}{STATS_PATH};csv", timeout=2, max_bytes=1 << 20).body
-    except HttpError as exc:
-        status["error"] = f"{service_unit(PROXY, unit)} does not respond ({exc.reason}), so its clients are refused"
+        checks = read_leader_checks(unit, proxy)
+    except ProxyError as exc:
+        status["error"] = exc.message
         return status
-    rows = csv.DictReader(text.decode("ascii", "replace").splitlines(), restval="")
-    servers = {row.get("svname"): row for row in rows if row.get("# pxname") == BACKEND}
-    checks = {name: servers.get(address, {}) for name, address in proxy.members.items()}
-    unreached = find_closed_ports(proxy.members, proxy.ports)
-    for name, check in checks.items():
-        if not check.get("check_status", "").endswith(_RESPONDED):
-            unreached[name].append(proxy.watch_port)
-    status["leaders"] = [name for name, check in checks.items() if check.get("status", "").startswith("UP")]
-    status["unreached"] = unreached
+    unreached = find_closed_ports(proxy.members, {name: proxy.entry_ports(name) for name in proxy.members})
+    for name, relay in proxy.relays.items():
+        if relay["port"] not in unreached[name] and not _admits_key(unit, proxy.members[name], relay["port"]):
+            unreached[name].append(relay["port"])
+    for name in checks.silent:
+        unreached[name].append(proxy.watch_port)
+    status["leaders"], status["unreached"] = checks.leaders, unreached
     return status
 
 
-def find_closed_ports(members: t.Mapping[str, str], ports: t.Sequence[int]) -> dict[str, list[int]]:
-    results = connect([Target(name, address, port) for name, address in members.items() for port in ports], timeout=1)
+def _admits_key(unit: str, address: str, port: int) -> bool:
+    url, headers = f"http://{join_address(address, port)}{HEALTH_PATH}", {KEY_HEADER: proxy_key.read_key(unit) or ""}
+    try:
+        return request(url, timeout=2, max_bytes=1 << 16, headers=headers).status == 200
+    except HttpError:
+        return False
+
+
+def find_closed_ports(members: t.Mapping[str, str], ports: t.Mapping[str, t.Sequence[int]]) -> dict[str, list[int]]:
+    """Return which of its ``ports`` each member does not open for several connections at once."""
+    targets = [Target(name, address, port) for name, address in members.items() for port in ports[name]]
+    results = connect(targets * _CONNECTIONS, timeout=2)
     return {
-        name: [result["port"] for result in results if result["peer"] == name and result["state"] != "open"]
+        name: sorted({result["port"] for result in results if result["peer"] == name and result["state"] != "open"})
         for name in members
     }
+
+
+def _list_loopback_ports(unit: str, execution_url: str | None, run: Runner) -> list[int]:
+    if execution_url:
+        url = urlsplit(execution_url if "//" in execution_url else f"//{execution_url}")
+        ports = {url.port, LISTENERS[1].default}
+        sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port in ports]
+    else:
+        pid = read_main_pid(f"{unit}.service", run=run)
+        sockets = listening_sockets_of(node_process(pid) or pid) if pid else []
+    return sorted({sock.port for sock in sockets} - {sock.port for sock in sockets if not sock.ip.is_loopback})
 
 
 def _read_peers(peers: Peers, run: Runner) -> PeerStatus:

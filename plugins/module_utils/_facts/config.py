@@ -17,7 +17,16 @@ from .._system import unit_file
 from .._system.as_account import Account, read_file, with_rights_for
 from .._system.errors import HaError
 from .._system.files import read_bytes, read_link
-from .._system.paths import APPLIED_CONFIG, CONFIG_DIR, FIRST_DROP_IN, MARK, ORIGINAL_CONFIG, STATE_DIR, variables_path
+from .._system.paths import (
+    APPLIED_CONFIG,
+    CONFIG_DIR,
+    DA_START,
+    FIRST_DROP_IN,
+    MARK,
+    ORIGINAL_CONFIG,
+    STATE_DIR,
+    variables_path,
+)
 from .._system.procfs import is_replaced
 from .._system.systemd import all_properties
 from .._system.trusted_path import TrustedPath, join
@@ -46,8 +55,8 @@ def read(
     mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found", state_dir=state_dir)
     account = discovery.read_account(properties)
     rights = discovery.rights_of(account)
-    mode_variables = join(config_dir, unit, "current", "args.env")
-    variable_files = [file for file in properties["EnvironmentFiles"] if file[0] != mode_variables]
+    mode_variables = [join(config_dir, unit, "current", name) for name in ("args.env", DA_START)]
+    variable_files = [file for file in properties["EnvironmentFiles"] if file[0] not in mode_variables]
     command = discovery.read_command({**properties, "EnvironmentFiles": variable_files}, account)
     binary = command["argv"][0] if command["argv"] else ""
     unit_paths = [path for path in (properties["FragmentPath"], *properties["DropInPaths"]) if path]

@@ -10,6 +10,7 @@ import os
 import typing as t
 
 from .._member.da_config import read_da_settings, read_proxy_variables
+from .._member.da_start import read_start_height
 from .._node import da_client
 from .._node.da_progress import included_height, read_progress, submitted_height
 from .._node.rpc import NodeClient, RpcError
@@ -38,6 +39,8 @@ def read_da_status(rpc_address: str, member_unit: str | None, *, measures: bool 
         ).ok
     if member_unit:
         status["access"] = probe_member(member_unit)
+        if start_height := read_start_height(member_unit):
+            status["start_height"] = start_height
     return status
 
 

@@ -25,7 +25,7 @@ from collections.abc import Mapping, Sequence
 
 from .._member import crash_loop
 from .._member import mode as _mode
-from .._node import block_log, version
+from .._node import block_log, da_polling, version
 from .._node import flags as _node_flags
 from .._node.peer_id import peer_id_in
 from .._node.rpc import NodeClient, RpcError
@@ -48,6 +48,7 @@ from .._system.errors import HaError
 from .._system.files import read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import (
+    DA_START,
     DROP_IN,
     FIRST_DROP_IN,
     RAFT_STATE,
@@ -299,7 +300,7 @@ def _read_unit_settings(
     node, unit_files = start.wrapped, [properties["FragmentPath"], *properties["DropInPaths"]]
     # Environment files that the collection adds to a member's unit. A joiner gets its own, so they are not reported.
     variables = variables_path(unit, config_dir)
-    managed_files = (variables, os.path.join(_mode.link_path(config_dir, unit), "args.env"))
+    managed_files = (variables, *(join(_mode.link_path(config_dir, unit), name) for name in ("args.env", DA_START)))
     return {
         "environment": [
             *properties["Environment"],
@@ -369,6 +370,7 @@ def _read_file_facts(binary: str, home: str, running: TrustedPath | None, accoun
         "binary_sha256": checksum,
         "running_sha256": _running_sha256(running, binary, checksum),
         "binary_executable": as_account(account, lambda: os.access(binary, os.X_OK)) if binary else None,
+        "binary_can_poll": bool(checksum) and with_account(account, binary, da_polling.can_poll),
         "genesis": _parse_genesis(_read_content(os.path.join(home, "config", "genesis.json"), account))
         if home
         else None,

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import ctypes
+import fcntl
 import hashlib
 import hmac
 import ipaddress
@@ -55,10 +56,12 @@ _UNITS = "/etc/systemd/system"
 _MAX_CLOCK_ERROR_US = 16_000_000
 # Debian and Ubuntu create this file when an upgrade needs a reboot (update-notifier-common).
 _REBOOT_REQUIRED = "/run/reboot-required"
-# The units on Debian and Ubuntu, Fedora and RHEL, and openSUSE. apt-daily-upgrade.timer is omitted, because it upgrades
-# nothing without unattended-upgrades.
+# Every host with apt has this timer, but it upgrades nothing without unattended-upgrades. That package's own service
+# only delays a shutdown during an upgrade.
+_APT_TIMER = "apt-daily-upgrade.timer"
+# The units on Debian and Ubuntu, Fedora and RHEL, and openSUSE.
 _AUTO_UPGRADE_UNITS = (
-    "unattended-upgrades.service",
+    _APT_TIMER,
     "dnf-automatic.timer",
     "dnf-automatic-install.timer",
     "dnf5-automatic.timer",
@@ -117,6 +120,7 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         "addresses": addresses,
         "has_address": has_address(request.address, addresses) if request.address and addresses else None,
         "python": platform.python_version(),
+        "python_lacks": find_missing_python_features(),
         "root": os.geteuid() == 0,
         "systemd_version": systemd_version(run),
         "listening": listening,
@@ -296,7 +300,14 @@ def is_selinux_enforcing(path: str = "/sys/fs/selinux/enforce") -> bool | None:
 def find_auto_upgrades(run: Runner = _run) -> list[str]:
     """Return the active units that upgrade packages automatically."""
     states = _stdout_of(run, "systemctl", "is-active", *_AUTO_UPGRADE_UNITS).split()
-    return [unit for unit, state in zip(_AUTO_UPGRADE_UNITS, states) if state == "active"]
+    active = [unit for unit, state in zip(_AUTO_UPGRADE_UNITS, states) if state == "active"]
+    return [unit for unit in active if unit != _APT_TIMER or tools.find("unattended-upgrade")]
+
+
+def find_missing_python_features() -> list[str]:
+    """Return the Linux interfaces that this Python lacks because it was built against an old C library."""
+    needed = ((os, "memfd_create"), (fcntl, "F_ADD_SEALS"))
+    return [f"{module.__name__}.{name}" for module, name in needed if not hasattr(module, name)]
 
 
 def _read_unit(request: HostQuery, run: Runner) -> dict[str, t.Any]:

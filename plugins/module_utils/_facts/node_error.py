@@ -11,22 +11,16 @@ import re
 from collections.abc import Iterable, Sequence
 
 from .._member.da_config import read_da_settings
-from .._node import flags
-from .._node.block_log import COLOUR
-from .._system import unit_file
 from .._system.errors import HaError, printable
-from .._system.files import read_bytes
-from .._system.paths import CONFIG_DIR, variables_path
+from .._system.masking import mask_log_line
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.trusted_path import join
+from .._system.unit_secrets import read_unit_secrets
 
 _FATAL = r"^(Error:|Fatal:|fatal error:|panic:|SIG[A-Z]+:)|Failed at step|killed by the OOM killer"
 """ev-node's and the Go runtime's last words, which thousands of lines of a stack trace can follow, and systemd's."""
 _LOGGED = r'(\b|m)(ERR|FTL)\b|"level":"(error|fatal)"'
 _ROUTINE = re.compile("leader lock lost|leadership lost|context canceled|raft-hashicorp")
-_LONG_TOKEN = re.compile(r"[A-Za-z0-9_+=-]{40,}")
-_MIN_SECRET_LENGTH = 6
 
 
 def read_error_lines(unit: str, seconds: float = 900, *, run: Runner = _run) -> list[str]:
@@ -43,22 +37,12 @@ def quote_error(lines: Sequence[str], secrets: Iterable[str]) -> str | None:
     """Return the last line without secrets, colours and control characters."""
     if not lines:
         return None
-    text = COLOUR.sub("", lines[-1])
-    for secret in sorted(secrets, key=len, reverse=True):
-        text = text.replace(secret, flags.HIDDEN) if len(secret) >= _MIN_SECRET_LENGTH else text
-    words = (flags.mask_setting("", word) for word in _LONG_TOKEN.sub(flags.HIDDEN, text)[:2000].split())
-    return printable(" ".join(words), 400)
+    return printable(" ".join(mask_log_line(lines[-1], secrets).split()), 400)
 
 
-def read_secrets(unit: str) -> list[str]:
+def read_secrets(unit: str, *, run: Runner = _run) -> list[str]:
     """Return what a node may repeat in an error: the values of its variables and secret flags, and its DA token."""
-    secrets: list[str] = []
-    for path in (variables_path(unit), join(CONFIG_DIR, unit, "current", "args.env")):
-        with contextlib.suppress(HaError):
-            variables = unit_file.parse_environment_file((read_bytes(path) or b"").decode("utf-8", "replace"))
-            words = unit_file.split_variable(variables.pop(unit_file.ARGUMENTS_VARIABLE, ""))
-            masked = [word for word, shown in zip(words, flags.mask_arguments(words)) if word != shown]
-            secrets += [*variables.values(), *(word.partition("=")[2] if word[:2] == "--" else word for word in masked)]
+    secrets = read_unit_secrets(f"{unit}.service", run)
     with contextlib.suppress(HaError):
         secrets.append(read_da_settings(unit).token)
     return secrets

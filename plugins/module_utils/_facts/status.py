@@ -18,7 +18,9 @@ import typing as t
 from collections.abc import Callable, Mapping, Sequence
 
 from .._member import crash_loop, seal
+from .._member.abandoned_block import is_head_rejected
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
+from .._member.halt import read_halt
 from .._member.history import extend, history_path, read_history
 from .._member.leader_events import read_leader_events
 from .._member.maintenance import read_maintenance
@@ -29,6 +31,7 @@ from .._node.flags import execution_url
 from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
+from .._system import journal
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._system.host_port import join_address
@@ -204,6 +207,8 @@ def collect(
     if is_full:
         reading.read("execution", lambda: _read_execution(query, heights, total, runner))
     client = status["execution"]
+    if client and status["mode"] == Mode.RAFT and not _has_recent_block(status):
+        reading.read("is_head_rejected", lambda: is_head_rejected(unit, client["height"], status["height"], runner))
     # The lowest limit of any chain. The controller knows the block time, and decides whether this is a lag.
     if (
         query.health
@@ -218,7 +223,7 @@ def collect(
     if raft_address is not None:
         reading.read("raft_index", lambda: query_member(raft_address).last_index)
     if query.health and is_full:
-        reading.read("clients", lambda: read_client_path(unit, runner))
+        reading.read("clients", lambda: read_client_path(unit, _find_execution_url(query, runner), runner))
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if query.da and is_full and status["height"] is not None:
         reading.read(
@@ -283,6 +288,7 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
     if status["mode"] == Mode.RAFT:
         reading.read_many(["crashes", "stored_height"], lambda: _read_member(unit, status, run))
         reading.read("maintenance", lambda: read_maintenance(unit))
+        reading.read("halt", lambda: read_halt(unit))
         # Reading the whole log takes long, and tells nothing while blocks arrive.
         if query.health and not _has_recent_block(status):
             reading.read("logged_height", lambda: _read_logged_height(unit, status))
@@ -291,6 +297,8 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
         if query.details:
             reading.read("services", lambda: read_service_versions(unit, run))
             reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
+    if status["mode"] == Mode.FOLLOWER:
+        reading.read("is_rebuilding", lambda: _is_rebuilding(unit))
     # A node in a crash loop responds for a moment after each start.
     is_failing = is_silent or bool(status["crashes"])
     if status["mode"] != ABSENT and (is_failing or (query.health and not _has_recent_block(status))):
@@ -303,6 +311,12 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
     # Run the binary only if it has responded as a node.
     if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
         reading.read("version", lambda: _read_version(status["raw"]))
+
+
+def _is_rebuilding(unit: str) -> bool:
+    """Return whether a rebuild has moved the member's data aside, and it has not got a new Raft log since."""
+    events = [entry.get("event") for entry in journal.read_recent(join(STATE_DIR, unit, "journal.jsonl"))]
+    return [event for event in events if event in ("emptying", "sealed")][-1:] == ["emptying"]
 
 
 def _read_last_error(reading: _Reading, unit: str, run: Runner, *, is_failing: bool) -> str | None:
@@ -475,14 +489,16 @@ def _read_version(raw: Mapping[str, t.Any]) -> str | None:
     return stamped or f"sha256:{checksum[:8]}"
 
 
-def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:
-    """Return the newest block and the hashes of the execution client; None if the node has none.
+def _find_execution_url(query: StatusQuery, run: Runner) -> str | None:
+    """The URL is read from the unit, because the service account can start the process with any arguments."""
+    if query.execution_rpc is None and query.unit is not None:
+        return execution_url(start_arguments(query.unit, run=run))
+    return query.execution_rpc
 
-    The URL is read from the unit, because the service account can start the process with any arguments.
-    """
-    url = query.execution_rpc
-    if url is None and query.unit is not None:
-        url = execution_url(start_arguments(query.unit, run=run))
+
+def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:
+    """Return the newest block and the hashes of the execution client; None if the node has none."""
+    url = _find_execution_url(query, run)
     if url is None:
         return None
     client = ExecutionClient(url, total=total)

@@ -10,7 +10,6 @@ import contextlib
 import time
 import typing as t
 
-from .._node.block_log import COLOUR
 from .._node.rpc import RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
@@ -65,7 +64,7 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
                 "problem": f"{settings.member} saw no block above height {n} within {settings.health:g} s: "
                 f"{last_response}, "
                 f"{state}",
-                "log": [COLOUR.sub("", line)[:300] for line in log],
+                "log": [line[:300] for line in log],
             }
         time.sleep(POLL_INTERVAL_S)
 

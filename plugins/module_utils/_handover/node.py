@@ -17,10 +17,10 @@ import time
 import typing as t
 
 from .._facts.origin import read_cgroup
-from .._node.block_log import COLOUR
 from .._system import files, open_files, systemd
 from .._system.as_account import account
 from .._system.errors import HaError
+from .._system.masking import COLOUR
 from .._system.process import run as _run
 from .._system.procfs import LISTEN, PROC, find_socket_holders, tcp_sockets
 from .._system.trusted_path import join

@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 
 from .._system import systemd
 from .._system.files import read_bytes
-from .._system.paths import STATE_DIR
+from .._system.paths import ADOPTED_CLIENT_MARK, MARK, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, read_variable, tcp_sockets
@@ -61,3 +61,9 @@ def record_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
 def read_peers(unit: str, state_dir: TrustedPath = STATE_DIR) -> Peers | None:
     content = read_bytes(record_path(unit, state_dir))
     return Peers(**json.loads(content)) if content else None
+
+
+def is_managed_client(client_unit: str, unit_dir: TrustedPath) -> bool:
+    """Return whether a run has installed or adopted this execution client."""
+    text = (read_bytes(join(unit_dir, f"{client_unit}.service")) or b"").decode("utf-8", "replace")
+    return text.startswith((MARK, ADOPTED_CLIENT_MARK))

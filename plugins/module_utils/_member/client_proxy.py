@@ -6,36 +6,74 @@
 
 from __future__ import annotations
 
+import hashlib
+import ipaddress
 import json
 import typing as t
 
 from .._system.files import read_bytes
 from .._system.nftables import table_name
+from .._system.service_names import PROXY, service_name
 from .._system.trusted_path import TrustedPath, join
 
-PROXY_DIR = TrustedPath("/etc/evnode-proxy")
-STATS_PATH = "/evnode-proxy-stats"
+if t.TYPE_CHECKING:
+    from .._types.clients import Relay
+
+PROXY_DIR, RUN_DIR = TrustedPath("/etc/evnode-proxy"), TrustedPath("/run")
+HEALTH_PATH = "/evnode-proxy-health"
+READY, NO_LEADER = "proxy ready", "proxy has no leader"
+"""The responses at HEALTH_PATH."""
+KEY_HEADER = "X-Evnode-Proxy-Key"
 BACKEND = "leader"
 
 
 class Proxy(t.NamedTuple):
-    """A member's proxy. ``listeners``: the addresses and ports that it intercepts. ``port``: its own, on loopback.
-
-    ``members``: the address of each host that may lead, by its name. ``address``: this host's.
-    ``is_peered``: whether the execution clients are peers, so that a former leader can still take transactions.
-    """
+    """A member's proxy. A record of version 1.1.0 ends with ``is_peered``."""
 
     listeners: t.Sequence[tuple[str, int]]
+    """The addresses and ports that it intercepts."""
     port: int
+    """Its own port."""
     watch_port: int
     members: t.Mapping[str, str]
+    """The address of each host that may lead, by its name."""
     address: str
     has_execution_client: bool
     is_peered: bool = False
+    """Whether the execution clients are peers, so that any of them can take transactions."""
+    uid: int | None = None
+    """Its account. None for the proxy of version 1.1.0."""
+    routes_local: bool = False
+    """Whether it intercepts programs on this host."""
+    node_uid: int | None = None
+    """The account of a node that calls its execution client at an intercepted port."""
+    relays: t.Mapping[str, Relay] = {}
+    """How each member's proxy is reached for a port that listens on loopback only."""
 
     @property
     def ports(self) -> list[int]:
         return sorted({port for _address, port in self.listeners})
+
+    @property
+    def loopback_ports(self) -> list[int]:
+        return [port for port in self.ports if are_loopback(self.addresses_of(port))]
+
+    @property
+    def routes_members(self) -> bool:
+        """Whether it intercepts other members too. Their programs and containers have the address of their proxies."""
+        return self.uid is not None and not self.is_peered
+
+    def addresses_of(self, port: int) -> list[str]:
+        return [address for address, each in self.listeners if each == port]
+
+    def service_address(self, port: int) -> str:
+        """Return the address at which the proxy delivers requests for a port while this member leads."""
+        return self.addresses_of(port)[0] if port in self.loopback_ports else self.address
+
+    def entry_ports(self, name: str) -> list[int]:
+        """Return the ports of a member to which the proxy sends requests."""
+        relay = [self.relays[name]["port"]] if name in self.relays else []
+        return [*(port for port in self.ports if port not in self.loopback_ports), *relay]
 
     def source_for(self, address: str) -> str:
         """Return the address from which the proxy connects to a member.
@@ -48,12 +86,25 @@ class Proxy(t.NamedTuple):
         return self.address
 
 
+def are_loopback(addresses: t.Iterable[str]) -> bool:
+    return all(ipaddress.ip_address(address).is_loopback for address in addresses)
+
+
 def proxy_directory(unit: str) -> TrustedPath:
     return join(PROXY_DIR, unit)
 
 
 def proxy_table(unit: str) -> str:
     return table_name("evnode_proxy_", unit)
+
+
+def proxy_user(unit: str) -> str:
+    """Return the proxy's account, which also names its runtime directory. Both are too short for a unit's name."""
+    return service_name(PROXY, hashlib.sha256(unit.encode()).hexdigest()[:8])
+
+
+def stats_socket_path(unit: str) -> TrustedPath:
+    return join(RUN_DIR, proxy_user(unit), "stats")
 
 
 def record_path(unit: str) -> TrustedPath:

@@ -25,17 +25,29 @@ from .._system.trusted_path import TrustedPath, join
 _SECTION = re.compile(r"^da:[ \t]*\n((?:[ #].*\n|\n)*)", re.MULTILINE)
 _SETTING = re.compile(r" +([a-z_]+):(?: +(.*))?")
 _ITEM = re.compile(r" +- +(.*)")
-_KEYS = frozenset({"address", "auth_token", "signing_addresses", "submit_options"})
+_KEYS = frozenset({"address", "auth_token", "signing_addresses", "start_height", "submit_options"})
 
 
 def read_da_settings(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> DaSettings:
     """Return the settings with which the node starts in the mode raft. Raises HaError, without quoting the file."""
+    return DaSettings.from_node_settings(_read_section(unit, config_dir))
+
+
+def has_start_height(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> bool:
+    """Return whether the operator has set ``da.start_height``; False if the file cannot be read."""
+    try:
+        return _read_section(unit, config_dir).get("da.start_height") not in (None, "", "0", [])
+    except HaError:
+        return False
+
+
+def _read_section(unit: str, config_dir: TrustedPath) -> dict[str, object]:
     path = join(config_dir, unit, "raft", "evnode.yaml")
     section = _SECTION.search((read_bytes(path) or b"").decode("utf-8", "replace") + "\n")
     if not section:
         raise HaError(f"{path} is missing, or has no section da")
     try:
-        return DaSettings.from_node_settings(_parse(section[1]))
+        return _parse(section[1])
     except ValueError:
         raise HaError(f"the section da of {path} is not in the format that the collection writes") from None
 

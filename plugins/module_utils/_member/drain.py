@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import ipaddress
 import typing as t
 
@@ -78,19 +79,34 @@ def close_client_ports(
     until it loses the quorum. It would accept the held requests and lose them, so the proxy is cut off from it.
     """
     proxy, table = read_proxy(unit), intake_table(unit)
-    removed = set(proxy.members.values()) - {*participants, proxy.address} if proxy and participants else set()
-    if proxy:
-        close_intake(ports, table, client_url=client_url, is_proxied=True, only_new=True, other_hosts=removed, run=run)
-        wait_until(lambda: _is_idle(proxy), bool, timeout=_IN_FLIGHT_TIMEOUT_S, interval=0.05, clock=clock)
-    close_intake(ports, table, client_url=client_url, is_proxied=bool(proxy), other_hosts=removed, run=run)
+    if not proxy:
+        close_intake(ports, table, client_url=client_url, run=run)
+        return
+    close = functools.partial(
+        close_intake,
+        ports,
+        table,
+        client_url=client_url,
+        is_proxied=True,
+        other_hosts=set(proxy.members.values()) - {*participants, proxy.address} if participants else (),
+        relay_ports=[relay["port"] for relay in proxy.relays.values()],
+        proxy_uid=proxy.uid if proxy.loopback_ports else None,
+        run=run,
+    )
+    close(only_new=True)
+    wait_until(lambda: _is_idle(proxy), bool, timeout=_IN_FLIGHT_TIMEOUT_S, interval=0.05, clock=clock)
+    close()
 
 
 def _is_idle(proxy: Proxy) -> bool:
-    """Return whether no member's proxy is connected to this host. Each request has a connection of its own."""
+    """Return whether no proxy is connected to this host's service. Each request has a connection of its own."""
+    sockets = [sock for sock in tcp_sockets() if sock.state in (ESTABLISHED, SYN_RECEIVED)]
+    if proxy.routes_members:  # the other members' requests wait in this host's proxy
+        service = {(ipaddress.ip_address(proxy.service_address(port)), port) for port in proxy.ports}
+        return not any(sock.uid == proxy.uid and (sock.peer_ip, sock.peer_port) in service for sock in sockets)
     others = set(proxy.members.values()) - {proxy.address}
     sources = set(map(ipaddress.ip_address, [*others, proxy.source_for(proxy.address)]))
-    sockets = (sock for sock in tcp_sockets() if sock.state in (ESTABLISHED, SYN_RECEIVED) and sock.port in proxy.ports)
-    return not any(sock.peer_ip in sources and not sock.ip.is_loopback for sock in sockets)
+    return not any(sock.port in proxy.ports and sock.peer_ip in sources and not sock.ip.is_loopback for sock in sockets)
 
 
 @contextlib.contextmanager
@@ -101,23 +117,32 @@ def drain_clients(
     if not drain.ports:
         yield
         return
-    table, timer = intake_table(drain.unit), f"evnode-intake-{drain.unit}"
-
-    def reopen_ports() -> None:
-        open_intake(table, run=run)
-        systemd.stop(f"{timer}.timer", run=run)
-
     try:
-        systemd.run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
-    except systemd.UnitError:
-        reopen_ports()  # a run that was killed less than a minute ago has left its timer
-        systemd.run_after(timer, _REOPEN_TIMEOUT_S, delete_table_command(table), run=run)
-    try:
-        close_client_ports(drain.unit, drain.ports, drain.client_url, run, clock)
-        _wait_for_inclusion(drain, node or NodeClient(drain.rpc_address), clock)
+        begin_drain(drain, node, run, clock)
         yield
     finally:
-        reopen_ports()
+        end_drain(drain.unit, run)
+
+
+def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Close the client ports for a minute, and wait until all accepted transactions are in a block."""
+    timer, reopen = _reopen_timer(drain.unit), delete_table_command(intake_table(drain.unit))
+    try:
+        systemd.run_after(timer, _REOPEN_TIMEOUT_S, reopen, run=run)
+    except systemd.UnitError:
+        end_drain(drain.unit, run)  # a run that was killed less than a minute ago has left its timer
+        systemd.run_after(timer, _REOPEN_TIMEOUT_S, reopen, run=run)
+    close_client_ports(drain.unit, drain.ports, drain.client_url, run, clock)
+    _wait_for_inclusion(drain, node or NodeClient(drain.rpc_address), clock)
+
+
+def end_drain(unit: str, run: Runner = _run) -> None:
+    open_intake(intake_table(unit), run=run)
+    systemd.stop(f"{_reopen_timer(unit)}.timer", run=run)
+
+
+def _reopen_timer(unit: str) -> str:
+    return f"evnode-intake-{unit}"
 
 
 def _wait_for_inclusion(drain: Drain, node: NodeClient, clock: Clock) -> None:

@@ -13,6 +13,7 @@ from .._system import files, systemd, unit_writer
 from .._system.paths import MARK, STATE_DIR, UNITS
 from .._system.trusted_path import TrustedPath, join, parent
 from .._types.status import Maintenance
+from .halt import is_halted
 
 
 def drop_in_path(unit: str) -> TrustedPath:
@@ -23,6 +24,10 @@ def record_path(unit: str) -> TrustedPath:
     return join(STATE_DIR, unit, "maintenance.json")
 
 
+def is_kept_stopped(unit: str) -> bool:
+    return os.path.exists(drop_in_path(unit)) or is_halted(unit)
+
+
 def read_maintenance(unit: str) -> Maintenance:
     return {
         "is_on": os.path.exists(drop_in_path(unit)),
@@ -30,24 +35,32 @@ def read_maintenance(unit: str) -> Maintenance:
     }
 
 
+def block_start(unit: str, drop_in: TrustedPath, *, is_blocked: bool, check: bool) -> bool:
+    """Write or remove a drop-in that keeps systemd from starting the unit. Return whether that is a change."""
+    is_loaded = os.path.basename(drop_in) in systemd.show(f"{unit}.service", ["DropInPaths"]).get("DropInPaths", "")
+    if os.path.exists(drop_in) == is_loaded == is_blocked:
+        return False
+    if check:
+        return True
+    if is_blocked:
+        # The file is its own condition, so deleting it by hand is enough to allow the start.
+        text = unit_writer.unit({"Unit": [("ConditionPathExists", f"!{drop_in}")]}, comments=[MARK])
+        files.make_dirs(parent(drop_in), mode=0o755)
+        files.write_atomic(drop_in, text.encode(), mode=0o644)
+    else:
+        files.remove_files([drop_in])
+    systemd.daemon_reload()
+    return True
+
+
 def set_maintenance(unit: str, wanted: Maintenance, *, check: bool) -> bool:
     """Stop this host's node and block its start, or allow the start again. Return whether anything changed."""
-    service, path = f"{unit}.service", drop_in_path(unit)
-    state = systemd.show(service, ["ActiveState", "DropInPaths"])
-    must_stop = wanted["is_on"] and state.get("ActiveState") not in systemd.STOPPED_STATES
-    is_loaded = os.path.basename(path) in state.get("DropInPaths", "")
-    is_changed = must_stop or read_maintenance(unit) != wanted or is_loaded != wanted["is_on"]
+    service = f"{unit}.service"
+    must_stop = wanted["is_on"] and systemd.active_state(service) not in systemd.STOPPED_STATES
+    is_changed = must_stop or read_maintenance(unit) != wanted
+    is_changed |= block_start(unit, drop_in_path(unit), is_blocked=wanted["is_on"], check=check)
     if check or not is_changed:
         return is_changed
-    if wanted["is_on"]:
-        # The file is its own condition, so deleting it by hand ends the maintenance.
-        text = unit_writer.unit({"Unit": [("ConditionPathExists", f"!{path}")]}, comments=[MARK])
-        files.make_dirs(parent(path), mode=0o755)
-        files.write_atomic(path, text.encode(), mode=0o644)
-    else:
-        files.remove_files([path])
-    if wanted["is_on"] or is_loaded:
-        systemd.daemon_reload()
     if must_stop:
         systemd.stop(service)
     if wanted["members"]:

@@ -80,6 +80,7 @@ class Member(t.NamedTuple):
     files: str | None = None
     run_key: str | None = None
     keep_running_guard: bool = False
+    self_repair: bool = False
     config_dir: TrustedPath = paths.CONFIG_DIR
     state_dir: TrustedPath = paths.STATE_DIR
     run_dir: TrustedPath = paths.RUNTIME_DIR

@@ -18,7 +18,7 @@ from .._system.files import fsync_dir, read_bytes, read_link, remove_files, swit
 from .._system.paths import MODE_FILES, STATE_DIR
 from .._system.process import run as _run
 from .._system.procfs import is_replaced
-from .._system.systemd import show
+from .._system.systemd import STARTED, seconds_since_start, show
 from .._system.trusted_path import TrustedPath, join, parent
 from .incomplete_copy import list_directories, marker_path
 
@@ -166,11 +166,10 @@ def restart_reason(
 def pending_restart(
     config_dir: TrustedPath, unit: str, mode: str, *, run: Runner = _run, now: Callable[[], float] = time.time
 ) -> PendingRestart:
-    facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic", "MainPID"], run=run)
+    facts = show(f"{unit}.service", ["ActiveState", STARTED, "MainPID"], run=run)
     if facts.get("ActiveState") != "active":
         return PendingRestart(f"the unit is {facts.get('ActiveState', 'unknown')}")
-    micros = int(facts.get("ExecMainStartTimestampMonotonic") or 0)
-    started = now() - (time.clock_gettime(time.CLOCK_MONOTONIC) - micros / 1e6)
+    started = now() - seconds_since_start(facts)
     for path in (join(config_dir, unit, mode, name) for name in MODE_FILES):
         if os.stat(path).st_mtime > started:
             return PendingRestart(f"{path} changed since the node started", has_newer_files=True)
@@ -184,9 +183,8 @@ def pending_restart(
 
 def require_restart(config_dir: str, unit: str, loaded_since: float, *, run: Runner = _run) -> None:
     """Make ``restart_reason`` report a pending restart if the node started after ``loaded_since``."""
-    facts = show(f"{unit}.service", ["ActiveState", "ExecMainStartTimestampMonotonic"], run=run)
-    uptime = time.clock_gettime(time.CLOCK_MONOTONIC) - int(facts.get("ExecMainStartTimestampMonotonic") or 0) / 1e6
-    if facts.get("ActiveState") == "active" and loaded_since < time.time() - uptime:
+    facts = show(f"{unit}.service", ["ActiveState", STARTED], run=run)
+    if facts.get("ActiveState") == "active" and loaded_since < time.time() - seconds_since_start(facts):
         with contextlib.suppress(FileNotFoundError):
             os.utime(os.path.join(config_dir, unit, "raft", "evnode.yaml"))
 

@@ -68,7 +68,12 @@ def resume(unit: str, *, client: Client | None = None, run: Runner = _run, clock
 
 
 def restart_with_client(unit: str, client: Client, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Restart client and node. A client may take long to stop, so a timer starts both again if this process dies.
+    stop_with_client(unit, client, run=run)
+    resume(unit, client=client, run=run, clock=clock)
+
+
+def stop_with_client(unit: str, client: Client, *, run: Runner = _run) -> None:
+    """Stop node and client until ``resume``. A timer starts both again if this process dies.
 
     The node need not be running: a leader exits when it loses leadership, and systemd is then about to start it.
     """
@@ -76,7 +81,6 @@ def restart_with_client(unit: str, client: Client, *, run: Runner = _run, clock:
         run_after(timer_unit(unit), _CLIENT_RESTART_TIMEOUT_S, _resume_command(unit, client), run=run)
     for service in (f"{unit}.service", client.service):
         systemd.stop(service, run=run)
-    resume(unit, client=client, run=run, clock=clock)
 
 
 def _resume_command(unit: str, client: Client | None) -> list[str]:

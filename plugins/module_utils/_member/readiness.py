@@ -39,10 +39,9 @@ def require_ready(member: Member, *, run: Runner = _run) -> None:
         )
 
 
-def _find_problems(member: Member, run: Runner) -> Iterator[str]:
-    node, owner = member.profile, service_account(member.profile, run=run)
-    for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
-        yield f"{path} is missing. Run {playbook_command('migrate')} to restore it"
+def list_start_files(member: Member) -> dict[str, tuple[str, int]]:
+    """Return by its description each path that the node needs to start, with the ``os.access`` mode."""
+    node = member.profile
     files = {
         "the binary": (node["binary"], os.X_OK),
         "the signing key": ((node.get("signer") or {}).get("path"), os.R_OK),
@@ -53,7 +52,14 @@ def _find_problems(member: Member, run: Runner) -> Iterator[str]:
         "the block store": (locate(str(node["db_path"])), os.R_OK | os.W_OK | os.X_OK),
         "the Raft directory": (member.raft_dir, os.R_OK | os.W_OK | os.X_OK),
     }
-    checked = {name: (str(path), right) for name, (path, right) in files.items() if path}
+    return {name: (str(path), right) for name, (path, right) in files.items() if path}
+
+
+def _find_problems(member: Member, run: Runner) -> Iterator[str]:
+    node, owner = member.profile, service_account(member.profile, run=run)
+    for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
+        yield f"{path} is missing. Run {playbook_command('migrate')} to restore it"
+    checked = list_start_files(member)
 
     def refused() -> list[str]:
         return [name for name, (path, right) in checked.items() if not os.access(path, right)]

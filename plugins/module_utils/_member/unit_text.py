@@ -18,7 +18,7 @@ import re
 import typing as t
 
 from .._system import unit_file
-from .._system.paths import FIRST_DROP_IN, MARK, MAX_FIRST_ELECTION_S, RESTART_DELAY, RETURNS_LATE, fence_path
+from .._system.paths import DA_START, FIRST_DROP_IN, MARK, MAX_FIRST_ELECTION_S, RESTART_DELAY, RETURNS_LATE, fence_path
 from .._system.trust import CODE_LOADING
 from .._system.trusted_path import TrustedPath, join, with_suffix
 from .._system.unit_writer import Command, Units, Value, Verbatim, Words, unit
@@ -131,9 +131,11 @@ def _log_filter(systemd_version: int | None) -> Settings:
 def _node_service(member: Member) -> Settings:
     """Return the settings with which the unit starts and stops the node in the mode that the mode link selects."""
     stop = member.profile.get("timeout_stop_s", MIN_STOP_SECONDS)
+    variables = f"{unit_file.ARGUMENTS_VARIABLE} {unit_file.DA_ARGUMENTS_VARIABLE}"
     return [
         ("EnvironmentFile", f"{member.config_dir}/{member.unit}/current/args.env"),
-        ("ExecStart", Command([str(member.profile["binary"])], arguments_from=unit_file.ARGUMENTS_VARIABLE)),
+        ("EnvironmentFile", f"-{member.config_dir}/{member.unit}/current/{DA_START}"),
+        ("ExecStart", Command([str(member.profile["binary"])], arguments_from=variables)),
         # ev-node exits with status 0 on a SIGTERM from anywhere. systemd never restarts a unit that it has stopped.
         ("Restart", "always"),
         ("RestartPreventExitStatus", ""),

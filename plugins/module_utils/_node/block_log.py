@@ -12,12 +12,12 @@ import statistics
 from collections.abc import Sequence
 
 from .._system.json_text import parse_json
+from .._system.masking import COLOUR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.systemd import show
 from .rpc import NodeClient, RpcError
 
-COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _HEIGHT = re.compile(r"\bheight=([0-9]{1,20})")
 _PRODUCED = "produced block"
 # "1766383930.123456 node-1 evnode[812]: 6:12AM INF produced block height=812"

@@ -15,7 +15,9 @@ COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")
 """Flags that name files which new members also get. The value of ``--chain`` may be a network name instead."""
 SECRET_FILE_FLAGS = (JWT_FLAG, "nodekey", "p2p-secret-key", "password")
 REBUILD_BLOCK_FLAG = "engine.always-process-payload-attributes-on-canonical-head"
-"""Without it, reth builds no block on an ancestor of its head."""
+"""Without it, reth 1.8 and 2.2 build no block on an ancestor of the head, and 2.5 rejects an outdated head."""
+UNWIND_FLAG = "engine.allow-unwind-canonical-header"
+"""With it, reth discards its newest blocks when it is sent an outdated head, which ev-node does at times."""
 LIGHT_CHAIN = "light:"
 """ev-reth's prefix for a chain file without the initial state."""
 _NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")

@@ -21,6 +21,7 @@ from .._system.errors import HaError, printable
 from .._system.host_port import join_address
 from .._system.json_text import parse_json
 from . import http_client
+from .da_polling import is_polling
 from .egress_proxy import select_proxy
 from .flags import HIDDEN
 
@@ -198,6 +199,9 @@ def probe(settings: DaSettings, *, start_height: int | None = None) -> dict[str,
             access["is_proxied"] = True
         _identify(client, access)
         if start_height is not None:
+            if not is_polling(settings.address):
+                with contextlib.suppress(_ProbeError):
+                    access["websocket"] = client.accepts_websocket()
             _test_reading(client, start_height, access)
         _test_write_permission(client)
         _test_funds(client, settings, access)
@@ -232,8 +236,6 @@ def _identify(client: _Client, access: dict[str, t.Any]) -> None:
 
 def _test_reading(client: _Client, start_height: int, access: dict[str, t.Any]) -> None:
     access["start_height"] = start_height
-    with contextlib.suppress(_ProbeError):
-        access["websocket"] = client.accepts_websocket()
     try:
         client.call("header.GetByHeight", start_height)
     except _ProbeError as exc:

@@ -21,6 +21,7 @@ from .._system.errors import HaError, printable
 from .._system.files import read_bytes
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR
+from .._system.socket_priority import LOCAL_SERVICE
 from .._system.trusted_path import join
 from .._system.unit_file import read_arguments_file
 from . import http_client
@@ -64,7 +65,7 @@ class ExecutionClient:
         self.url = http_client.mask_url(address)
         if HIDDEN in address:
             address = _find_unmasked_url(address) or address
-        self._server = http_client.Server(address, timeout=timeout, total=total)
+        self._server = http_client.Server(address, timeout=timeout, total=total, priority=LOCAL_SERVICE)
         self._jwt_secret, self._jwt = jwt_secret, jwt
 
     def block(self, height: int | None) -> dict[str, t.Any]:

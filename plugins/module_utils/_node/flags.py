@@ -11,9 +11,8 @@ import typing as t
 from collections.abc import Iterable, Mapping, Sequence
 
 from .._system.errors import HaError
+from .._system.masking import HIDDEN, is_secret
 
-# Shown in place of a secret. Not a checksum, from which a weak secret could be guessed.
-HIDDEN = "<hidden>"
 PASSPHRASE_FLAG = "signer.passphrase_file"
 JWT_FLAGS = ("evm.jwt-secret-file",)
 SUBCOMMANDS = ("start", "node", "run")
@@ -45,13 +44,6 @@ BOOLEAN_FLAGS = frozenset(
 LIST_FLAGS = frozenset({"da.signing_addresses"})
 
 _PREFIXES = ("evnode.", "rollkit.")
-# Errs on the side of matching too many names: members still get the masked values.
-_SECRET_NAME = re.compile(
-    r"token|secret|pass|pwd|pw$|auth|key|jwt|mnemonic|[_-]seed$|credential|private|bearer|cookie|dsn|headers?$",
-    re.I,
-)
-# The name of a file or a key is not secret, only its content.
-_NAME_ONLY = re.compile(r"[_-](file|path|dir|name)$|(?<!secret)[_-]id$|^file$", re.I)
 # The userinfo part of a URL: a user name, a password or a token.
 _USERINFO = re.compile(r"(?<=://)[^/?#\s]+(?=@)")
 _QUERY = re.compile(r"(?<=[?&])([^=?&#\s]+)=([^&#\s]+)")
@@ -170,12 +162,6 @@ def execution_client(flags: Sequence[str]) -> dict[str, str | None] | None:
         "genesis_hash": value("genesis-hash"),
         "fee_recipient": value("fee-recipient"),
     }
-
-
-def is_secret(name: str) -> bool:
-    """Return whether a flag, key or variable of this name holds a secret, as opposed to the path of one."""
-    last = name.rstrip("=").rpartition(".")[2]
-    return bool(_SECRET_NAME.search(last)) and not _NAME_ONLY.search(last)
 
 
 def holds_secret(name: str, value: t.Any) -> bool:

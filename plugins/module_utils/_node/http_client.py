@@ -62,8 +62,10 @@ class Proxy(t.NamedTuple):
 class Server:
     """Sends requests to one server. ``timeout`` limits each request, and ``total`` all of them together."""
 
-    def __init__(self, url: str, *, timeout: float, total: float, proxy: Proxy | None = None) -> None:
-        self._url, self._timeout, self._total, self._proxy = url, timeout, total, proxy
+    def __init__(
+        self, url: str, *, timeout: float, total: float, proxy: Proxy | None = None, priority: int = 0
+    ) -> None:
+        self._url, self._timeout, self._total, self._proxy, self._priority = url, timeout, total, proxy, priority
         self._deadline = time.monotonic() + total
 
     def request(
@@ -77,7 +79,9 @@ class Server:
         if seconds <= 0:
             raise HttpError("timeout", url, f"earlier requests used up the timeout of {self._total:g} s")
         timeout = min(times * self._timeout, seconds)
-        return request(url, json_body=json_body, timeout=timeout, headers=headers, proxy=self._proxy)
+        return request(
+            url, json_body=json_body, timeout=timeout, headers=headers, proxy=self._proxy, priority=self._priority
+        )
 
 
 def request(
@@ -89,11 +93,13 @@ def request(
     headers: Mapping[str, str] | None = None,
     keep: Callable[[socket.socket], None] | None = None,
     proxy: Proxy | None = None,
+    priority: int = 0,
 ) -> Reply:
     """Send a GET, or a POST if there is a body, and return the reply. ``timeout`` limits the whole request.
 
     Credentials in the URL are sent as HTTP Basic authentication. Proxy environment variables are ignored.
     ``keep`` gets the open connection after the reply, and has to close it. It is for plain HTTP only.
+    ``priority``: one of ``socket_priority``.
     """
     deadline = time.monotonic() + timeout
     try:
@@ -101,7 +107,7 @@ def request(
         if parts.scheme not in ("http", "https") or not parts.hostname:
             raise ValueError("expected an http or https URL with a host")
         port = parts.port or (443 if parts.scheme == "https" else 80)
-        with _connection(parts.hostname, port, deadline, proxy, encrypted=parts.scheme == "https") as sock:
+        with _connection(parts.hostname, port, deadline, proxy, priority, encrypted=parts.scheme == "https") as sock:
             connection = http.client.HTTPConnection(parts.hostname, port)
             connection.sock = t.cast("socket.socket", _Stream(sock, deadline, max_bytes))
             target = urllib.parse.urlunsplit(("", "", parts.path or "/", parts.query, ""))
@@ -190,11 +196,11 @@ def _remaining_s(deadline: float) -> float:
 
 @contextlib.contextmanager
 def _connection(
-    host: str, port: int, deadline: float, proxy: Proxy | None, *, encrypted: bool
+    host: str, port: int, deadline: float, proxy: Proxy | None, priority: int, *, encrypted: bool
 ) -> Iterator[socket.socket]:
     via = urllib.parse.urlsplit(proxy.url) if proxy else None
     first_hop = (via.hostname or "", via.port or 80) if via else (host, port)
-    with _connect(*first_hop, deadline) as sock:
+    with _connect(*first_hop, deadline, priority) as sock:
         if proxy and proxy.tunnels:
             _open_tunnel(sock, host, port, proxy, deadline)
         if not encrypted:
@@ -218,11 +224,13 @@ def _proxy_authorization(proxy: Proxy) -> dict[str, str]:
     return {f"Proxy-{name}": value for name, value in _authorization(urllib.parse.urlsplit(proxy.url)).items()}
 
 
-def _connect(host: str, port: int, deadline: float) -> socket.socket:
+def _connect(host: str, port: int, deadline: float, priority: int = 0) -> socket.socket:
     failure = OSError(f"{host} has no address")
     for family, kind, protocol, _name, address in resolve_host(host, port, deadline):
         sock = socket.socket(family, kind, protocol)
         try:
+            if priority:
+                sock.setsockopt(socket.SOL_SOCKET, socket.SO_PRIORITY, priority)
             sock.settimeout(_remaining_s(deadline))
             sock.connect(address)
             return sock

@@ -19,6 +19,7 @@ import typing as t
 
 from .._system.as_user import AsUserError, UserRunner, run_as, temporary_home
 from .._system.errors import printable
+from .._system.masking import mask_log_line
 
 # The directories into which the providers' installers and packages put their tools.
 _SEARCH_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin"
@@ -90,5 +91,5 @@ def check_access(key: Key, user: str, *, run: UserRunner = run_as, search_path: 
         return {**result, "readable": False, "reason": exc.message}
     if completed.rc == 0:
         return {**result, "readable": True}
-    errors = [line.strip() for line in completed.stderr.splitlines() if line.strip()]
+    errors = [mask_log_line(line) for line in completed.stderr.splitlines() if line.strip()]
     return {**result, "readable": False, "reason": printable(errors[-1]) if errors else f"exit code {completed.rc}"}

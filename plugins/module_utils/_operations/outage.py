@@ -15,6 +15,7 @@ from collections.abc import Iterator
 
 from .._handover.settings import under_way
 from .._member import mode as _mode
+from .._member.halt import is_halted
 from .._member.incomplete_copy import checkpoint_service, marker_path
 from .._member.maintenance import drop_in_path
 from .._member.raft_record import highest_indexes
@@ -65,6 +66,8 @@ def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, ru
         yield "a handover fence"
     if os.path.exists(drop_in_path(unit)):
         yield f"a maintenance stop, which {playbook_command('resume')} -e evnode_maintenance=NAME ends"
+    if is_halted(unit):
+        yield "been halted with the chain"
     if under_way(state):
         yield "an unfinished handover"
     if os.path.exists(marker_path(state)):

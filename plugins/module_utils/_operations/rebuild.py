@@ -10,6 +10,7 @@ import os
 import typing as t
 
 from .._member import incomplete_copy, mode
+from .._member.election import is_leader
 from .._member.isolated_node import data_in_home
 from .._member.store import member_path
 from .._node.rpc import NodeClient
@@ -21,7 +22,6 @@ from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join, parent, resolve, with_suffix
 from .._types.mode import Mode
-from .election import is_leader
 
 if t.TYPE_CHECKING:
     from .._member.member import Member

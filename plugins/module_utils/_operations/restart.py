@@ -13,6 +13,7 @@ from .._member import binary_upgrade, fence, pause
 from .._member.client_peers import read_peers
 from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
 from .._member.drain import drain_clients, plan_drain
+from .._member.election import TransferError, elect_successor
 from .._member.member import Client
 from .._member.mode import current, restart_reason
 from .._node.quorum import quorum
@@ -26,7 +27,8 @@ from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from . import guard_check
-from .election import TransferError, elect_successor
+from .backlog import wait_for_backlog
+from .repair_client import find_abandoned_height, repair_client
 
 if t.TYPE_CHECKING:
     from collections.abc import Callable, Iterator
@@ -179,6 +181,7 @@ def restart_if_needed(
         # A handover leaves the client ports closed if the first leader produced no block in time.
         open_intake(intake_table(member.unit), run=run)
     if reason:
+        wait_for_backlog(member, node, clock)
         journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
     is_leader = bool((_read_raft_role(node) or {}).get("is_leader"))
     return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), warnings)
@@ -233,12 +236,12 @@ def _read_raft_role(node: NodeClient) -> dict[str, t.Any] | None:
 
 
 def wait_until_caught_up(
-    member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock
+    member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock, *, may_repair: bool = True
 ) -> tuple[int, float]:
     """Wait until the member has the Raft log up to ``target_index`` and its height grows.
 
     The height alone is not enough: a member can have all blocks and an empty Raft log, and then it does not count for
-    the quorum.
+    the quorum. An execution client with an abandoned block is repaired once.
     """
     first: list[int] = []
 
@@ -259,17 +262,25 @@ def wait_until_caught_up(
 
     restarts, next_count = systemd.restart_count(member.service, run=run), clock.monotonic()
 
-    def keeps_crashing() -> bool:
-        nonlocal next_count
-        # A node with an execution client also exits while that client is starting.
-        if first or member.profile.get("execution") or clock.monotonic() < next_count:
+    abandoned: int | None = None
+
+    def is_stuck() -> bool:
+        nonlocal next_count, abandoned
+        if clock.monotonic() < next_count:
             return False
         next_count = clock.monotonic() + 1
-        return systemd.restart_count(member.service, run=run) - restarts >= MIN_CRASHES
+        # Its exits prove nothing, because a node also exits while its client is starting.
+        if member.profile.get("execution"):
+            abandoned = find_abandoned_height(member, run) if may_repair else None
+            return abandoned is not None
+        return not first and systemd.restart_count(member.service, run=run) - restarts >= MIN_CRASHES
 
     result = wait_until(
-        probe, lambda progress: is_done(progress) or keeps_crashing(), timeout=member.timeout, interval=0.1, clock=clock
+        probe, lambda progress: is_done(progress) or is_stuck(), timeout=member.timeout, interval=0.1, clock=clock
     )
+    if abandoned:
+        repair_client(member, abandoned, run, clock)
+        return wait_until_caught_up(member, target_index, node, run, clock, may_repair=False)
     if not is_done(result.last):
         late = f"did not catch up with the other members within {member.timeout:g} s: {result.last[2]}"
         failure = "exits after each start" if result.ok else late
@@ -281,6 +292,9 @@ def diagnose(member: Member, seconds: float, run: Runner) -> str:
     """Return why a member did not come back according to its node's log, with the remedy if one is known."""
     lines = node_error.read_error_lines(member.unit, seconds, run=run)
     if reason := unrecoverable.reason_from_log(lines):
-        return f"{reason}. Run {playbook_command('rebuild')} -e evnode_rebuild={member.name} to rebuild the member"
+        options = f"-e evnode_rebuild={member.name}"
+        if member.profile.get("execution"):
+            options += " -e evnode_seed=copy"
+        return f"{reason}. Run {playbook_command('rebuild')} {options} to rebuild the member"
     error = node_error.quote_error(lines, node_error.read_secrets(member.unit))
     return f"the node's last error: {error}" if error else f"the node has logged no error ({member.service})"

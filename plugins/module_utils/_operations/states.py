@@ -173,9 +173,12 @@ def run_as_follower(member: Member, check: bool) -> StateResult:
 def seal_membership(member: Member, check: bool) -> StateResult:
     """Write the cluster's membership into the Raft log, and open the Raft port that an earlier cluster has closed."""
     from .._member.seal import seal
+    from .da_start import record_start_height
     from .store_link import LinkResult, link_store
 
     changed, _state = seal(member, check=check)
+    if not check:
+        record_start_height(member)
     changes = [f"write the Raft membership to {member.raft_dir}"] if changed else []
     # A member that is being rebuilt already has the Raft firewall of this cluster.
     if _mode.cluster_number(member.unit, state_dir=member.state_dir) != member.cluster["number"]:
@@ -260,6 +263,7 @@ def _is_enabled(member: Member) -> bool:
 def join_cluster(member: Member, check: bool) -> StateResult:
     """Start and enable the node as a member, and wait until it is in sync with the others."""
     from .._member.readiness import require_ready
+    from .da_start import record_start_height
     from .restart import restart_if_needed
     from .store_link import link_store
 
@@ -277,6 +281,8 @@ def join_cluster(member: Member, check: bool) -> StateResult:
     if member.restart_reason:
         # The operator may ask for the restart because a drop-in has changed.
         changes += _reload_systemd(member, check, changed=False)
+    if not check:
+        record_start_height(member)
     result = restart_if_needed(member, check=check)
     changes += [f"restart {member.service}: {result.reason}"] if result.changed else []
     linked = link_store(member, check=check)

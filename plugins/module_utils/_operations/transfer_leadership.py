@@ -10,11 +10,11 @@ import contextlib
 import typing as t
 
 from .._member.drain import drain_clients, plan_drain
+from .._member.election import TransferError, elect_successor, is_leader
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
-from .election import TransferError, elect_successor, is_leader
 from .restart import diagnose, wait_until_caught_up
 
 if t.TYPE_CHECKING:

@@ -2,23 +2,56 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The unit of the DA monitor, which members have if they serve metrics."""
+"""The unit of the DA monitor, which runs as the node's account."""
 
 from __future__ import annotations
 
+import json
+import os
 import typing as t
 
+from .._da_monitor.config import MonitorConfig, RepairConfig
+from .._member.readiness import list_start_files
 from .._system.packed import pack
 from .._system.service_names import DA_MONITOR, service_name
-from . import install
+from . import install, watch_service
 
 if t.TYPE_CHECKING:
-    from .._da_monitor import daemon  # noqa: F401 - Ansible sends only the files that it sees imported
+    from .._da_monitor import service as _service  # noqa: F401 - Ansible sends only the files that it sees imported
     from .._member.member import Member
+
+_PROFILE_KEYS = ("unit", "rpc_address", "block_time_s", "longest_interval_s", "scrape_interval_s", "client_ports")
+_MEMBER_KEYS = ("name", "node_id", "address", "raft_address")
 
 
 def locate(member: Member) -> install.Service:
     return install.locate_service(DA_MONITOR, member)
+
+
+def repairs_itself(member: Member) -> bool:
+    return member.self_repair and bool(member.watch_port) and not watch_service.has_forced_inclusion(member)
+
+
+def build_argument(member: Member) -> str:
+    repair = _describe_repair(member)._asdict() if repairs_itself(member) else None
+    config = MonitorConfig(member.unit, str(member.profile["rpc_address"]), bool(member.watch_port), repair)
+    return json.dumps(config._asdict())
+
+
+def _describe_repair(member: Member) -> RepairConfig:
+    """Every account can read the unit. The profile has its secrets masked."""
+    profile = {key: member.profile[key] for key in _PROFILE_KEYS if key in member.profile}
+    if execution := member.profile.get("execution"):
+        profile["execution"] = {"eth_url": execution["eth_url"]}
+    return RepairConfig(
+        name=member.name,
+        profile=profile,
+        members=[{key: each[key] for key in _MEMBER_KEYS} for each in member.cluster["members"]],
+        watch_port=member.watch_port or 0,
+        intake_ports=member.intake_ports,
+        # The monitor's sandbox makes everything read-only.
+        start_files=[(path, mode) for path, mode in list_start_files(member).values() if not mode & os.W_OK],
+    )
 
 
 def build_spec(member: Member) -> install.ServiceSpec:
@@ -35,5 +68,5 @@ def build_spec(member: Member) -> install.ServiceSpec:
         ("PrivateTmp", "yes"),
         ("MemoryMax", "256M"),
     ]
-    unit = install.render_daemon_unit(f"DA access monitor for {member.unit}", service, member.unit, settings)
-    return install.ServiceSpec(service, pack("_da_monitor.daemon"), unit)
+    unit = install.render_daemon_unit(f"DA monitor for {member.unit}", service, build_argument(member), settings)
+    return install.ServiceSpec(service, pack("_da_monitor.service"), unit)

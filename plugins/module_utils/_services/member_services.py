@@ -8,13 +8,14 @@ from __future__ import annotations
 
 import typing as t
 
+from .._da_monitor.backoff import backoff_path
 from .._member.client_proxy import read_proxy
 from .._member.history import history_path
 from .._member.raft_record import record_path
 from .._system import systemd
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK
-from . import da_monitor_service, gone_peer_service, guard_service, watch_service
+from . import da_monitor_service, gone_peer_service, guard_service, needrestart, repair_service, watch_service
 from .install import install_services, remove_services
 
 if t.TYPE_CHECKING:
@@ -22,20 +23,17 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
     from .._system.wait import Clock
 
-_ALWAYS = (gone_peer_service, guard_service)
-_FOR_METRICS = (da_monitor_service,)
+_OTHERS = (gone_peer_service, guard_service, repair_service, da_monitor_service)
 
 
 def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
     """Install and start the services, wait until the watch service responds, and return the changes."""
-    used, unused = ((*_ALWAYS, *_FOR_METRICS), ()) if member.watch_port else (_ALWAYS, _FOR_METRICS)
     watch = watch_service.build_spec(member, user=watch_service.ensure_account(member, check=check))
-    installed = install_services([watch, *(service.build_spec(member) for service in used)], check=check, run=run)
-    removed = remove_services([service.locate(member) for service in unused], check=check, run=run)
+    installed = install_services([watch, *(service.build_spec(member) for service in _OTHERS)], check=check, run=run)
     is_predicted = check and installed.changes
     if member.watch_port and watch_service.locate(member).name in installed.running and not is_predicted:
         watch_service.wait_for_http(member, run, clock)
-    return [*installed.changes, *removed]
+    return [*installed.changes, *needrestart.install(member, check=check)]
 
 
 def install_watch(member: Member, *, is_passive: bool, check: bool) -> list[str]:
@@ -54,6 +52,11 @@ def is_guard_active(member: Member, *, run: Runner = _run) -> bool:
 def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
     """Remove the services, except a watch service on which the client proxy depends."""
     kept = watch_service if read_proxy(member.unit) else None
-    services = [service.locate(member) for service in (watch_service, *_ALWAYS, *_FOR_METRICS) if service is not kept]
-    records = (record_path(member.unit), history_path(member.unit))
+    services = [service.locate(member) for service in (watch_service, *_OTHERS) if service is not kept]
+    records = (
+        record_path(member.unit),
+        history_path(member.unit),
+        backoff_path(member.unit),
+        needrestart.exclusion_path(member.unit),
+    )
     return remove_services(services, records=records, check=check, run=run)

@@ -95,21 +95,23 @@ def _is_sequencer_host(member: Member) -> bool:
     return bool(member.me.get("sequencer")) or os.path.exists(member.last_drop_in)
 
 
-def _describe_cluster(member: Member) -> dict[str, t.Any] | None:
-    """Return the fields of ``stalled_leader.Cluster``, or None if the service must not trigger elections.
-
-    With forced inclusion, a new leader first reads the DA layer, and each further leader would start over.
-    """
+def has_forced_inclusion(member: Member) -> bool:
+    """A new leader of such a chain first reads the DA layer, and each further leader would start over."""
     node = member.profile
     of_sequencer = ((node.get("effective") or {}).get("da.forced_inclusion_namespace") or {}).get("value")
-    if node.get("has_forced_inclusion", of_sequencer):
+    return bool(node.get("has_forced_inclusion", of_sequencer))
+
+
+def _describe_cluster(member: Member) -> dict[str, t.Any] | None:
+    """Return the fields of ``stalled_leader.Cluster``, or None if the service must not trigger elections."""
+    if has_forced_inclusion(member):
         return None
     members = member.cluster["members"]
     position = members.index(member.me)
     return {
         "node_id": member.me["node_id"],
         "others": [other["raft_address"] for other in [*members[position + 1 :], *members[:position]]],
-        "block_time_s": node["block_time_s"],
+        "block_time_s": member.profile["block_time_s"],
     }
 
 

@@ -111,6 +111,8 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
     """Synchronize the current directory with the archive, except for ``kept``. Return the number of bytes read."""
     with tarfile.open(fileobj=t.cast("t.IO[bytes]", stream), mode="r|", bufsize=_BUFFER_BYTES) as files:
         files.copybufsize = _BUFFER_BYTES  # type: ignore[attr-defined]
+        # tar pads a sparse file that shrinks while it is read with one block too many, which looks like the end.
+        files.ignore_zeros = not changed
         sizes = _read_sizes(files) if changed else {}
         _remove_stale_files("", sizes, kept)
         while (member := files.next()) is not None:

@@ -232,9 +232,12 @@ ClientAliveCountMax 3
 """
 # Changes are detected by timestamps. A write through a memory map updates the file's timestamp only if the page was
 # clean, so dirty pages are flushed after the start time is taken and before anything is read.
+# A database that replaces its files reuses inode numbers, which tar would take for hard links. Its warnings about files
+# that change would hide an error.
 _SEND = """\
 cd -- {path} || exit
-tar='tar --create --format=gnu --sparse --file=-'
+tar='tar --create --format=gnu --sparse --hard-dereference --file=-'
+tar="$tar --warning=no-file-changed --warning=no-file-removed --warning=no-file-shrank"
 case $SSH_ORIGINAL_COMMAND in
 everything)
     sync --file-system . || exit

@@ -14,6 +14,7 @@ import datetime
 import fcntl
 import json
 import os
+import socket
 import typing as t
 from collections.abc import Iterator, Mapping
 
@@ -25,6 +26,9 @@ from .wait import SYSTEM_CLOCK, Clock, wait_until
 
 _FLOCK_TIMEOUT_S = 30
 """How long to wait for another process that is using the lock file. That normally takes milliseconds."""
+MAX_REPAIR_S = 240
+"""systemd kills a self-repair after this time, so a run waits no longer for one."""
+_BACKUP = "backup-run.json"
 
 
 class LockError(HaError):
@@ -51,19 +55,72 @@ def acquire(
 
     ``requester`` has ``run``, ``controller`` (an identifier that is unique to one process on one controller), ``user``
     and ``host``. With ``over``, the lock is taken over even if the other run's controller is still connected. With
-    ``is_urgent``, that applies only to a run that has marked itself as interruptible.
+    ``is_urgent``, that applies only to a run that has marked itself as interruptible. Every run waits
+    for a self-repair.
     """
-    with _flock(path, clock):
-        holder = read(path)
-        if _is_same_run(holder, requester):
-            return LockResult(True, {})
-        may_take_over = over or (is_urgent and holder.get("interruptible"))
-        if holder and not may_take_over and _is_holder_active(holder, proc):
-            return LockResult(False, holder)
-        now = datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
-        record = {**requester, "since": now, "connection": connection_of(os.getpid(), proc)}
-        _write(path, record)
-        return LockResult(True, holder)
+
+    def try_acquire() -> LockResult:
+        with _flock(path, clock):
+            holder = _read_holder(path, proc)
+            if _is_same_run(holder, requester):
+                return LockResult(True, {})
+            may_take_over = over or (is_urgent and holder.get("interruptible"))
+            if holder.get("is_repair") or (holder and not may_take_over and _is_holder_active(holder, proc)):
+                return LockResult(False, holder)
+            _write(path, {**requester, "since": _now(), "connection": connection_of(os.getpid(), proc)})
+            return LockResult(True, holder)
+
+    waited = wait_until(
+        try_acquire, lambda result: not result.holder.get("is_repair"), timeout=MAX_REPAIR_S, interval=0.5, clock=clock
+    )
+    return t.cast("LockResult", waited.last)
+
+
+@contextlib.contextmanager
+def hold_for_repair(path: TrustedPath, proc: TrustedPath = PROC) -> Iterator[None]:
+    """Hold the lock for this process, which repairs the member. Raises LockError during a run or a backup.
+
+    It never takes over from a run: one without an SSH connection may still be busy on another host.
+    """
+    pid, host = os.getpid(), socket.gethostname()
+    controller = f"{host} {boot_id(proc)} {pid} {stat_fields(f'{proc}/{pid}/stat')[19]}"
+    requester = {"run": "self-repair", "controller": controller, "user": "root", "host": host}
+    with _flock(path):
+        if holder := _read_holder(path, proc):
+            raise LockError(
+                f"run {holder.get('run')} has held the run lock since {holder.get('since')}. If its controller has "
+                "died, run that playbook again"
+            )
+        backup = read(join(parent(path), _BACKUP))
+        if backup and SYSTEM_CLOCK.monotonic() < backup["until"]:
+            raise LockError(f"run {backup['run']} is writing a backup")
+        _write(path, {**requester, "since": _now(), "is_repair": True})
+    try:
+        yield
+    finally:
+        release(path, requester)
+
+
+def announce_backup(path: TrustedPath, run: str, timeout_s: float) -> None:
+    """Keep self-repairs away until ``end_backup`` or the timeout. A backup takes the lock only at its end."""
+    with _flock(path):
+        _write(join(parent(path), _BACKUP), {"run": run, "until": SYSTEM_CLOCK.monotonic() + timeout_s})
+
+
+def end_backup(path: TrustedPath, run: str) -> None:
+    record = join(parent(path), _BACKUP)
+    if read(record).get("run") == run:
+        remove_files([record])
+
+
+def _read_holder(path: TrustedPath, proc: TrustedPath) -> dict[str, t.Any]:
+    """Return the lock's record, unless it is that of a self-repair whose process has died."""
+    holder = read(path)
+    return {} if holder.get("is_repair") and not is_local_controller(holder["controller"], proc) else holder
+
+
+def _now() -> str:
+    return datetime.datetime.now(datetime.timezone.utc).strftime("%Y-%m-%dT%H:%M:%SZ")
 
 
 def set_interruptible(path: TrustedPath, requester: Mapping[str, t.Any], *, is_interruptible: bool) -> bool:

@@ -15,6 +15,7 @@ from .errors import HaError, printable
 from .process import ProcessError, Runner
 from .process import run as _run
 
+HANDSHAKE = "tcp flags & (syn | ack) == syn"
 _PREFIX = "evnode_ha_"
 _ADDRESS = re.compile(r"[0-9A-Fa-f:.]+")
 # What nft prints if the table does not exist, or if the kernel has no nftables.
@@ -48,10 +49,11 @@ def table_script(table: str) -> str:
     return f"add table inet {table}\ndelete table inet {table}\nadd table inet {table}\n"
 
 
-def chain_script(table: str, hook: str, rules: Sequence[str]) -> str:
-    """Return the nft commands that add a filter chain, which is named after its hook."""
-    chain = f"add chain inet {table} {hook} {{ type filter hook {hook} priority -150; policy accept; }}\n"
-    return chain + "".join(f"add rule inet {table} {hook} {rule}\n" for rule in rules)
+def chain_script(table: str, hook: str, rules: Sequence[str], *, priority: int = -150, name: str = "") -> str:
+    """Return the nft commands that add a filter chain, which by default is named after its hook."""
+    name = name or hook
+    chain = f"add chain inet {table} {name} {{ type filter hook {hook} priority {priority}; policy accept; }}\n"
+    return chain + "".join(f"add rule inet {table} {name} {rule}\n" for rule in rules)
 
 
 def address_sets(addresses: Iterable[str]) -> list[tuple[str, str]]:
@@ -92,18 +94,21 @@ def close_intake(
     is_proxied: bool = False,
     only_new: bool = False,
     other_hosts: Iterable[str] = (),
+    relay_ports: Iterable[int] = (),
+    proxy_uid: int | None = None,
     run: Runner = _run,
 ) -> None:
     """Reject TCP connections to these ports with a reset, also established ones. Loopback stays open.
 
     If ``client_url`` uses the host's own private address, the node can still reach its execution client there. With
-    ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients. This host also
-    opens no new connection to the same ports of ``other_hosts``.
+    ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients. With ``proxy_uid``,
+    that includes those to loopback. This host also opens no new connection to the same ports of ``other_hosts``, or
+    to their ``relay_ports``.
     """
     port_list = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
     is_local = host in ("localhost", "::1") or host.startswith("127.")
-    reject = f"tcp dport {{ {port_list} }} {'tcp flags & (syn | ack) == syn ' if only_new else ''}reject with tcp reset"
+    reject = f"tcp dport {{ {port_list} }} {f'{HANDSHAKE} ' if only_new else ''}reject with tcp reset"
     for_proxy = ["socket transparent 1 accept", f"ip saddr 127.0.0.1 {reject}", f"ip6 saddr ::1 {reject}"]
     rules = replace_table_script(
         table,
@@ -115,10 +120,14 @@ def close_intake(
             reject,
         ],
     )
-    if outgoing := [
-        f"{family} daddr {hosts} tcp dport {{ {port_list} }} tcp flags & (syn | ack) == syn reject with tcp reset"
+    remote_ports = ", ".join(str(int(port)) for port in sorted({*ports, *relay_ports}))
+    outgoing = [
+        f"{family} daddr {hosts} tcp dport {{ {remote_ports} }} {HANDSHAKE} reject with tcp reset"
         for family, hosts in address_sets(other_hosts)
-    ]:
+    ]
+    if proxy_uid is not None:
+        outgoing += [f"{to} meta skuid {int(proxy_uid)} {reject}" for to in ("ip daddr 127.0.0.0/8", "ip6 daddr ::1")]
+    if outgoing:
         rules += chain_script(table, "output", outgoing)
     result = run(["nft", "-f", "-"], stdin=rules)
     if result.rc != 0:

@@ -22,6 +22,8 @@ ADOPTED_CLIENT_MARK = "# The execution client, as it ran before it was moved int
 RUNTIME_DIR = TrustedPath("/run/evnode-ha")
 MODE_FILES = ("args.env", "evnode.yaml")
 """The files that a member has for each mode."""
+DA_START = "da-start.env"
+"""The file next to a member's evnode.yaml with the DA height at which its node starts reading."""
 ORIGINAL_CONFIG = "original-config.json"
 """The record, in a member's state directory, of the sequencer's configuration before the migration."""
 APPLIED_CONFIG = "applied-config.json"

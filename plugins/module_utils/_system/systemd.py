@@ -9,11 +9,13 @@ from __future__ import annotations
 import contextlib
 import json
 import re
+import time
 import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 
 from . import namespaces
 from .errors import HaError, printable
+from .masking import mask_log_line
 from .process import Runner
 from .process import run as _run
 from .unit_writer import transient_command, transient_properties
@@ -21,6 +23,7 @@ from .unit_writer import transient_command, transient_properties
 # systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5
 STOPPED_STATES = ("inactive", "failed")
+STARTED = "ExecMainStartTimestampMonotonic"
 BOOTED = "/run/systemd/system"
 """Exists only if systemd is the init system (sd_booted(3))."""
 
@@ -73,6 +76,11 @@ def active_state(unit: str, *, run: Runner = _run) -> str:
     return show(unit, ["ActiveState"], run=run).get("ActiveState", "inactive")
 
 
+def seconds_since_start(properties: Mapping[str, str]) -> float:
+    """Return the age of a unit's main process, from its property ``STARTED``."""
+    return time.clock_gettime(time.CLOCK_MONOTONIC) - int(properties.get(STARTED) or 0) / 1e6
+
+
 def read_main_pid(unit: str, *, run: Runner = _run) -> int:
     """Return the ID of a unit's main process, 0 if it has none."""
     return int(show(unit, ["MainPID"], run=run).get("MainPID") or 0)
@@ -123,7 +131,18 @@ def daemon_reload(*, run: Runner = _run) -> None:
 
 
 def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
-    """Return the last lines a unit wrote, oldest first."""
+    """Return the last lines a unit wrote, oldest first, without secrets."""
+    return _mask_lines(unit, _read_log(unit, lines, run), run)
+
+
+def _mask_lines(unit: str, lines: Sequence[str], run: Runner) -> list[str]:
+    from .unit_secrets import read_unit_secrets  # it imports this module
+
+    secrets = read_unit_secrets(unit, run) if lines else []
+    return [mask_log_line(line, secrets) for line in lines]
+
+
+def _read_log(unit: str, lines: int, run: Runner) -> list[str]:
     result = run(["journalctl", "--no-pager", "--output=cat", f"--lines={lines}", "--unit", unit])
     return result.stdout.splitlines() if result.rc == 0 else []
 
@@ -231,16 +250,16 @@ def restart_count(unit: str, *, run: Runner = _run) -> int:
 
 def last_exit_summary(unit: str, *, run: Runner = _run) -> str:
     """Summarize what the unit logged before its last exit, even if systemd has restarted it since."""
-    log = unit_log(unit, lines=200, run=run)
+    log = _read_log(unit, 200, run)
     exits = [number for number, line in enumerate(log) if line.startswith(f"{unit}: Main process exited")]
-    return error_summary(log[: exits[-1]] if exits else log)
+    return error_summary(_mask_lines(unit, log[: exits[-1]] if exits else log, run))
 
 
 def error_summary(log: Sequence[str]) -> str:
     """Return the last error line of a log, without the usage text that follows it, or else the last three lines."""
     lines = [line for line in log if line.strip()]
     errors = [line for line in lines if line.startswith(("Error:", "Fatal:"))]
-    return " | ".join(printable(line) for line in errors[-1:] or lines[-3:]) or "no output"
+    return " | ".join(printable(mask_log_line(line)) for line in errors[-1:] or lines[-3:]) or "no output"
 
 
 @contextlib.contextmanager

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from .errors import HaError
 
 ARGUMENTS_VARIABLE = "EVNODE_HA_ARGS"
+DA_ARGUMENTS_VARIABLE = "EVNODE_HA_DA_ARGS"
 
 _BRACED = re.compile(r"\$\$|\$\{([^}]*)\}")
 # The states of systemd's parser (src/basic/env-file.c): before a value, in a quoted value, in an unquoted value.

@@ -36,8 +36,8 @@ class Variable(t.NamedTuple):
 class Command(t.NamedTuple):
     """An ``Exec*=`` command that systemd runs exactly as given. The binary must be an absolute path.
 
-    ``prefix``: systemd's special executable prefixes. ``arguments_from``: a variable whose value systemd splits into
-    further arguments.
+    ``prefix``: systemd's special executable prefixes. ``arguments_from``: variables, separated by spaces, whose
+    values systemd splits into further arguments.
     """
 
     arguments: Sequence[str | Variable]
@@ -53,7 +53,7 @@ class Command(t.NamedTuple):
         for word in arguments:
             text, name = word if isinstance(word, Variable) else (word, "")
             words.append(_quote_word(_escape_specifiers(text).replace("$", "$$") + (f"${{{name}}}" if name else "")))
-        return " ".join([*words, *([f"${self.arguments_from}"] if self.arguments_from else [])])
+        return " ".join([*words, *(f"${name}" for name in self.arguments_from.split())])
 
 
 class Words(t.NamedTuple):

@@ -13,28 +13,52 @@ class ClientPort(t.TypedDict):
     """A port of the node's application or of its execution client. ``problem``: why it must not be intercepted."""
 
     port: int
+    addresses: t.Sequence[str]
+    is_loopback: bool
     problem: str | None
 
 
+class Relay(t.TypedDict):
+    """The port at which a member's proxy admits the others for its loopback ports, and the SHA-256 of its own key."""
+
+    port: int
+    key_digest: str | None
+
+
 class ProxySpec(t.TypedDict):
-    """``members``: the address of each host that may lead, by its name. ``is_peered``: see ``Proxy``."""
+    """See ``Proxy``. ``relays`` is empty unless a port listens on loopback only."""
 
     ports: t.Sequence[int]
     watch_port: int
     members: t.Mapping[str, str]
     is_peered: bool
+    relays: t.Mapping[str, Relay]
+
+
+class LocalPrograms(t.TypedDict):
+    """Whether the proxy can intercept programs on a host. ``exempt``: those that it cannot, as a sentence's subject."""
+
+    can_route: bool
+    node_uid: int | None
+    exempt: str | None
 
 
 class ProxyHost(t.TypedDict):
     """``ports`` is None if the process that serves clients is not running. ``intercepted``: by the installed proxy.
 
-    ``problem``: why the proxy cannot run on this host.
+    ``relayed``: the loopback ports among those. ``problem``: why the proxy cannot run on this host.
+    ``missing_nftables_line``: what the operator's rules need, so that a reload keeps those of the proxy.
     """
 
     ports: t.Sequence[ClientPort] | None
     intercepted: t.Sequence[int]
+    relayed: t.Sequence[int]
+    relay: Relay
+    local: LocalPrograms
     problem: str | None
     has_haproxy: bool
+    has_old_haproxy: bool
+    missing_nftables_line: str | None
 
 
 class PeerHost(t.TypedDict):
@@ -71,7 +95,8 @@ class ClientHost(t.TypedDict, total=False):
 class ProxyStatus(t.TypedDict):
     """``error``: why this host's proxy serves no clients. ``leaders``: the members to which it sends requests.
 
-    ``unreached``: the ports of each member to which it cannot connect.
+    ``unreached``: the ports of each member to which it cannot connect. ``moved``: the ports at which the service
+    listens on other addresses than the proxy intercepts. ``is_outdated``: whether version 1.1.0 has installed it.
     """
 
     ports: t.Sequence[int]
@@ -79,6 +104,8 @@ class ProxyStatus(t.TypedDict):
     error: str | None
     leaders: t.Sequence[str]
     unreached: t.Mapping[str, t.Sequence[int]]
+    moved: t.Sequence[int]
+    is_outdated: bool
 
 
 class PeerStatus(t.TypedDict):
@@ -91,7 +118,11 @@ class PeerStatus(t.TypedDict):
 
 
 class ClientPathStatus(t.TypedDict):
-    """A part is None if it is not set up on the host."""
+    """A part is None if it is not set up on the host.
+
+    ``loopback_ports``: those of the node, or for the execution client's JSON-RPC, that no other host can reach.
+    """
 
     proxy: ProxyStatus | None
     peers: PeerStatus | None
+    loopback_ports: t.Sequence[int]

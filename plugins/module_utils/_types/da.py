@@ -54,9 +54,13 @@ class DaProgress(t.TypedDict):
 
 
 class DaStatus(DaProgress, total=False):
-    """Only cluster members have ``access``. ``is_advancing`` is measured only if the included height lags."""
+    """``is_advancing`` is measured only if the included height lags.
+
+    Only cluster members have ``access``, and the ``start_height`` that is recorded for their next start.
+    """
 
     access: DaAccess
+    start_height: int
     is_advancing: bool
 
 
@@ -65,5 +69,5 @@ class DaReading(t.TypedDict, total=False):
 
     access: DaAccess
     current_access: DaAccess
-    progress: DaProgress
+    progress: DaStatus
     msg: str

@@ -143,6 +143,7 @@ class HostFacts(_HostFactsRequired, total=False):
     """The result of host_info. The keys of this subclass depend on the host's role and on the task's options."""
 
     isolation_problem: str
+    python_lacks: t.Sequence[str]
     secret_storage: t.Mapping[str, SecretStorage]
     changing_bytes: int | None
     running_peer_id: str

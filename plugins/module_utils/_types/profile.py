@@ -73,6 +73,7 @@ class Profile(t.TypedDict):
     after: t.Sequence[str]
     binary: str
     binary_sha256: str | None
+    can_poll_da: bool
     home: str
     yaml_path: str
     genesis_path: str

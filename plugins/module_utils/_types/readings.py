@@ -124,6 +124,7 @@ class NodeFiles(t.TypedDict):
     binary_sha256: str | None
     running_sha256: str | None
     binary_executable: bool | None
+    binary_can_poll: bool
     genesis: Genesis | None
     peer_id: str | None
 

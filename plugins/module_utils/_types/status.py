@@ -13,6 +13,9 @@ from .da import DaStatus
 from .profile import Namespaces, Profile
 from .strays import Stray
 
+NODE_BINARY, CLIENT_BINARY, CHAIN_FILE = "node_binary", "client_binary", "chain_file"
+"""The keys of a halt's checksums."""
+
 
 class Header(t.TypedDict):
     """A block header. ``hash`` can be None for the latest block, because it is read from the next one."""
@@ -59,6 +62,18 @@ class Maintenance(t.TypedDict):
 
     is_on: bool
     members: t.Sequence[str]
+
+
+class Halt(t.TypedDict):
+    """A member's record of a halt of the chain.
+
+    ``checksums``: of the software that it ran before. ``stopped``: the members that are known to stay stopped.
+    ``height``: the highest block in their Raft logs, None if that is unknown.
+    """
+
+    checksums: t.Mapping[str, str | None]
+    stopped: t.Sequence[str]
+    height: int | None
 
 
 class LeaderEvent(t.TypedDict):
@@ -120,8 +135,11 @@ class Status(_StatusRequired, total=False):
     profile: Profile | None
     clients: ClientPathStatus
     maintenance: Maintenance
+    halt: Halt | None
     last_error: str | None
     is_replaying: bool
+    is_rebuilding: bool
+    is_head_rejected: bool
     min_logged_height: int
     disk: DiskSpace | None
     member_units: t.Sequence[str]

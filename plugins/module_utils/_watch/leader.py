@@ -10,17 +10,20 @@ import contextlib
 import logging
 import os
 import time
+import typing as t
 
 from .._member.guard_state import CLEARED_TERM, guard_directory, read_height
 from .._member.leader_events import ELECTED
-from .._node.raft_probe import RaftProbeError, query_member
-from .._node.rpc import NodeClient
+from .._node.raft_probe import RaftMember, RaftProbeError, has_no_leader, query_member
+from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._types.mode import Mode
 from .config import WatchConfig
 
 _TIMEOUT_S = 0.5
+_RPC_TIMEOUT_S = 1.0  # the proxies wait 2 s for /leader
+SLOW_RPC_GRACE_S = 30.0
 TERM_POLL_INTERVAL_S = 1.0
 
 logger = logging.getLogger(__name__)
@@ -28,15 +31,24 @@ logger = logging.getLogger(__name__)
 
 def read_role(config: WatchConfig) -> Mode | None:
     """Return the mode in which this node produces blocks, None if it produces none or does not respond."""
-    mode, node = os.path.basename(read_link(config.switch) or ""), NodeClient(config.rpc_address, timeout=_TIMEOUT_S)
     with contextlib.suppress(HaError):
-        # A node without Raft logs a panic for each request for its role. A member may have lost its mode link.
-        if mode == Mode.RAFT or (not mode and config.raft_logs and _serves_raft(config)):
-            return Mode.RAFT if (node.raft_node() or {}).get("is_leader") else None
-        if mode == Mode.SINGLE or (not mode and config.is_sequencer_host):
-            node.state()
-            return Mode.SINGLE
+        return _ask_role(config, _TIMEOUT_S)
     return None
+
+
+def _ask_role(config: WatchConfig, timeout: float) -> Mode | None:
+    mode, node = _read_mode(config), NodeClient(config.rpc_address, timeout=timeout)
+    # A node without Raft logs a panic for each request for its role. A member may have lost its mode link.
+    if mode == Mode.RAFT or (not mode and config.raft_logs and _serves_raft(config)):
+        return Mode.RAFT if (node.raft_node() or {}).get("is_leader") else None
+    if mode == Mode.SINGLE or (not mode and config.is_sequencer_host):
+        node.state()
+        return Mode.SINGLE
+    return None
+
+
+def _read_mode(config: WatchConfig) -> str:
+    return os.path.basename(read_link(config.switch) or "")
 
 
 def _serves_raft(config: WatchConfig) -> bool:
@@ -46,25 +58,74 @@ def _serves_raft(config: WatchConfig) -> bool:
         return False
 
 
+class _Confirmation(t.NamedTuple):
+    """The node's last answer that it produces blocks. ``mode``: its mode link. ``term``: 0 if unknown."""
+
+    role: Mode
+    mode: str
+    term: int
+    at: float
+
+
 class LeaderRoute:
-    """A new leader that the guard deposes loses what it has accepted, so it gets no clients until it is cleared."""
+    """Decides whether this member gets the clients.
+
+    A new leader that the guard deposes loses what it has accepted, so it gets none until it is cleared. A leader whose
+    RPC is too busy to respond keeps them for SLOW_RPC_GRACE_S, while Raft shows that it still leads.
+    """
 
     def __init__(self, config: WatchConfig) -> None:
         self._config = config
         self._term, self._seen_at_ns, self._is_cleared = 0, 0, False
+        self._confirmed: _Confirmation | None = None
 
     def accepts_clients(self) -> bool:
-        role = read_role(self._config)
+        confirmed, self._confirmed = self._confirmed, None
         with contextlib.suppress(HaError):
-            return role is Mode.SINGLE or (role is Mode.RAFT and self._is_term_cleared())
-        return False
+            self._confirmed = self._confirm(confirmed)
+        return self._confirmed is not None
 
-    def _is_term_cleared(self) -> bool:
-        config, guard = self._config, guard_directory(self._config.unit)
-        # Until ``finalize``, no guard watches this cluster.
-        if not config.raft_logs or not os.path.isdir(guard):
+    def _confirm(self, previous: _Confirmation | None) -> _Confirmation | None:
+        mode = _read_mode(self._config)
+        if previous and previous.mode != mode:
+            previous = None
+        # Raft first, so that a frozen leader loses its clients after the shorter timeout.
+        member = self._query_raft() if previous and previous.term else None
+        try:
+            role = _ask_role(self._config, _RPC_TIMEOUT_S)
+        except RpcError as exc:
+            return previous if exc.kind == "timeout" and previous and self._still_leads(previous, member) else None
+        if role is not Mode.RAFT:
+            return _Confirmation(role, mode, 0, time.monotonic()) if role else None
+        if self._is_guarded():
+            member = member or self._query_raft()
+            if not self._is_term_cleared(member.term):
+                return None
+        elif not member:
+            # After a membership change, this service has the old cluster's Raft port until ``finalize``.
+            with contextlib.suppress(RaftProbeError):
+                member = self._query_raft()
+        return _Confirmation(role, mode, member.term if member else 0, time.monotonic())
+
+    def _query_raft(self) -> RaftMember:
+        return query_member(self._config.raft_address, timeout=_TIMEOUT_S)
+
+    def _still_leads(self, previous: _Confirmation, member: RaftMember | None) -> bool:
+        if time.monotonic() - previous.at > SLOW_RPC_GRACE_S:
+            return False
+        if previous.role is Mode.SINGLE:
             return True
-        term = query_member(config.raft_address, timeout=_TIMEOUT_S).term
+        if not member or member.term != previous.term:
+            return False
+        # A leader that is cut off steps down without a new term. Within its term, it can know no other leader.
+        return not has_no_leader(self._config.raft_address, member.node_id, timeout=_TIMEOUT_S)
+
+    def _is_guarded(self) -> bool:
+        """Until ``finalize``, no guard watches this cluster."""
+        return bool(self._config.raft_logs) and os.path.isdir(guard_directory(self._config.unit))
+
+    def _is_term_cleared(self, term: int) -> bool:
+        config, guard = self._config, guard_directory(self._config.unit)
         if term != self._term:
             self._term, self._seen_at_ns, self._is_cleared = term, time.time_ns(), False
         self._is_cleared = (

@@ -11,8 +11,10 @@ import contextlib
 import os
 import typing as t
 
-from .._da_monitor import daemon as da_monitor
+from .._da_monitor import access as da_monitor
 from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
+from .._member.maintenance import is_kept_stopped
+from .._member.proxy_probe import is_serving
 from .._node.da_progress import included_height, submitted_height
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member
@@ -42,8 +44,12 @@ HELP = {
     "da_submitted_height": "Height up to which the leader has submitted headers and data to the DA layer.",
     "da_can_publish": "1 if the member's DA node accepts its token for submissions, and the account has funds.",
     "da_balance_utia": "Balance of the account that pays for the member's submissions, in utia.",
+    "da_node_usable": "With self-repair: 1 if the access test has found no problem, and the DA node has a new block.",
+    "repair_slot_blocks": "With self-repair: a third of the blocks in a member's turn. All members need the same.",
     "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
+    "maintenance": "1 if this member is stopped for maintenance, or by a halt of the chain.",
+    "proxy_serving": "1 if this member's client proxy can deliver a request to the leader.",
     "client_up": "1 if the execution client responds.",
     "client_height": "Height of the execution client's latest block.",
     "fork_height": "Latest height at which this member's block is not the parent of the next block, 0 if none.",
@@ -61,7 +67,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
 
     ``history``: the result of the orphaned block detection.
     """
-    values: dict[str, t.Any] = {"up": 0}
+    values: dict[str, t.Any] = {"up": 0, "maintenance": int(is_kept_stopped(config.unit))}
     chain, label = "", ""
 
     def node() -> dict[str, t.Any]:
@@ -101,6 +107,10 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
         status = read_status(guard_directory(config.unit))
         return {"guard_raft_log_readable": int(status.raft_log_error is None) if status else None}
 
+    def proxy() -> dict[str, t.Any]:
+        serving = is_serving(config.unit)
+        return {"proxy_serving": None if serving is None else int(serving)}
+
     def client() -> dict[str, t.Any]:
         newest = ExecutionClient(str(config.execution_rpc), timeout=_RPC_TIMEOUT_S).block(None)
         return {"client_up": 1, "client_height": newest["height"]}
@@ -111,7 +121,10 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
         except _READ_ERRORS:
             return {}
 
-    parts = [lambda: {"leader": int(read_role(config) is not None)}, node, da, da_access, raft, guard, guard_raft_log]
+    def role() -> dict[str, t.Any]:
+        return {"leader": int(read_role(config) is not None)}
+
+    parts = [role, node, da, da_access, raft, guard, guard_raft_log, proxy]
     if config.execution_rpc:
         values["client_up"] = 0
         parts.append(client)
@@ -132,7 +145,9 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     for name, samples in series.items():
         lines += [f"# HELP evnode_ha_{name} {HELP[name]}", f"# TYPE evnode_ha_{name} gauge"]
         for own_labels, value in samples.items():
-            labels = ",".join(filter(None, (chain and f'chain_id="{chain}"', own_labels)))
+            # Alerts use the last value of "maintenance", so it has to stay one series while the node stops and starts.
+            chain_label = f'chain_id="{chain}"' if chain and name != "maintenance" else ""
+            labels = ",".join(filter(None, (chain_label, own_labels)))
             lines.append(f"evnode_ha_{name}{{{labels}}} {value}" if labels else f"evnode_ha_{name} {value}")
     return "\n".join([*lines, ""])
 

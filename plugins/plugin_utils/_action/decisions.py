@@ -24,6 +24,7 @@ from .._operations.gates import (
     require_peers_in_sync,
     require_spare_member,
 )
+from .._operations.halt import check_halt, check_resume, record_halt
 from .._operations.handover import cutover_outcome, rollback_outcome
 from .._operations.inspection import evaluate_inspection
 from .._operations.outage import recover_from_outage
@@ -57,9 +58,11 @@ _DECLARED = (
     Decision(backup_member, _IN_SYNC),
     Decision(check_config, [Result.DISCOVERY_CHAIN]),
     Decision(check_da_before_drill, [Result.DISCOVERY_CHAIN, Result.DRILL_DA_STATUS]),
+    Decision(check_halt, [Result.DISCOVERY_CHAIN]),
     Decision(check_leadership_transfer, _IN_SYNC),
     Decision(check_maintenance_stop, _IN_SYNC),
     Decision(check_replacement, _IN_SYNC),
+    Decision(check_resume, [Result.DISCOVERY_CHAIN, Result.MAINTENANCE_SOFTWARE]),
     Decision(check_rollback, [Result.DISCOVERY_CHAIN, Result.ROLLBACK_STATUS]),
     Decision(check_rollback_config, [Result.DISCOVERY_CHAIN]),
     Decision(check_start, [Result.DISCOVERY_CHAIN]),
@@ -74,6 +77,7 @@ _DECLARED = (
     Decision(preflight, [Result.DISCOVERY_CHAIN, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT]),
     Decision(raft_ports, [Result.RAFT_PORTS_READ]),
     Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS]),
+    Decision(record_halt, [Result.MAINTENANCE_STOPPED]),
     Decision(
         recover_from_outage, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]
     ),

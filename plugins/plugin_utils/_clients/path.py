@@ -17,7 +17,7 @@ from .._run.registered import Result
 from .._run.run import Run
 from .hosts import MANUAL, list_parts, read_hosts
 from .peers import check_peers, plan_peers
-from .proxy import plan_proxy, reserved_ports
+from .proxy import PORT_NOT_NAMED, ProxyPlan, plan_proxy, reserved_ports
 
 FOLLOW_THE_LEADER = (
     "Clients must follow the leader: a follower accepts transactions, but does not include them until it leads."
@@ -26,8 +26,8 @@ PORT_FILTERED = declare_rule(
     "client-port-filtered",
     BLOCK,
     WARN,
-    why="Each member's proxy connects to the client ports and the watch port of all members. Execution clients connect "
-    "to each other's P2P port; that one is only a warning.",
+    why="Each member's proxy connects to the client ports and the watch port of all members, and for a port on "
+    "loopback to their proxies. Execution clients connect to each other's P2P port; that one is only a warning.",
     evidence="a TCP connection from each member to every other one.",
     remedy="open that port between the members in all firewalls",
 )
@@ -35,6 +35,7 @@ PORT_FILTERED = declare_rule(
 
 class ClientPathCheck(t.TypedDict):
     has_proxy: bool
+    needs_keys: bool
     lines: t.Sequence[str]
 
 
@@ -50,6 +51,7 @@ def build_request(run: Run) -> dict[str, t.Any]:
         "is_finalized": bool(profile and profile["final"]) and run.chain["state"] != "single",
         "running": proxy.running,
         "proxy": proxy.spec,
+        "host": read_hosts(run).get(run.host, {}).get("proxy"),
         "peers": peers,
     }
 
@@ -59,11 +61,19 @@ def _peer_ports(run: Run) -> dict[str, int]:
     return {name: urlsplit(enode).port or 0 for name, enode in peers["enodes"].items()} if peers else {}
 
 
+def _proxy_ports(proxy: ProxyPlan, name: str) -> list[int]:
+    """Return the ports of a member to which the other members' proxies connect."""
+    if not proxy.spec:
+        return []
+    direct = [port for port in proxy.spec["ports"] if port not in proxy.relayed]
+    relay = [proxy.spec["relays"][name]["port"]] if name in proxy.spec["relays"] else []
+    return [*direct, *relay, proxy.spec["watch_port"]]
+
+
 def _endpoints(run: Run) -> Iterator[Endpoint]:
-    spec, peer_ports = plan_proxy(run).spec, _peer_ports(run)
-    proxy_ports = [*spec["ports"], spec["watch_port"]] if spec else []
+    proxy, peer_ports = plan_proxy(run), _peer_ports(run)
     for name in read_hosts(run):
-        for port in filter(None, [*proxy_ports, peer_ports.get(name) or peer_ports.get(run.sequencer)]):
+        for port in filter(None, [*_proxy_ports(proxy, name), peer_ports.get(name) or peer_ports.get(run.sequencer)]):
             yield {"name": name, "address": run.addresses[name], "port": port}
 
 
@@ -72,14 +82,16 @@ def check_client_path(run: Run, future_clients: Collection[str]) -> Iterator[Fin
     proxy = plan_proxy(run)
     yield from proxy.findings
     yield from check_peers(run, future_clients)
-    proxy_ports = [*proxy.spec["ports"], proxy.spec["watch_port"]] if proxy.spec else []
+    client_ports = proxy.spec["ports"] if proxy.spec else []
     for name, probes in run.results.parts(Result.CLIENTS_PROBED, "ports").items():
         for probe in probes:
             target, port = probe["peer"], probe["port"]
-            is_listening = target in proxy.running and port in proxy_ports[:-1]
+            is_listening = target in proxy.running and port in client_ports
             if probe["state"] == "open" or (probe["state"] == "refused" and not is_listening):
                 continue
-            user, severity = ("client proxy", BLOCK) if port in proxy_ports else ("execution client", WARN)
+            user, severity = (
+                ("client proxy", BLOCK) if port in _proxy_ports(proxy, target) else ("execution client", WARN)
+            )
             found = f"The {user} cannot reach TCP port {port} on {target} ({probe['reason']})"
             yield PORT_FILTERED(name, f"a connection to port {port}", found, severity=severity)
 
@@ -91,20 +103,36 @@ def require_client_path(run: Run) -> ClientPathCheck:
     if is_blocked(findings):
         raise HaError(f"The client proxy was not changed.\n{format_table(findings)}")
     is_news = bool(findings) and not run.result(Result.PREFLIGHT_RESULT)
-    return {"has_proxy": proxy.spec is not None, "lines": format_table(findings).splitlines()[:-1] if is_news else []}
+    return {
+        "has_proxy": proxy.spec is not None,
+        "needs_keys": bool(proxy.spec and not all(relay["key_digest"] for relay in proxy.spec["relays"].values())),
+        "lines": format_table(findings).splitlines()[:-1] if is_news else [],
+    }
 
 
 def describe_routing(run: Run, future_clients: Collection[str]) -> str:
     """Return how transactions will reach the leader, for the plan."""
-    spec, sentences = plan_proxy(run).spec, []
-    if spec:
+    if run.settings.get("evnode_client_proxy") and not read_hosts(run):
+        return "Unknown, because preflight has not read the client ports. The stage clients sets up the proxy."
+    proxy, sentences = plan_proxy(run), []
+    if spec := proxy.spec:
         lacking = [name for name, host in read_hosts(run).items() if not host["proxy"]["has_haproxy"]]
         sentences += [
             f"A proxy on every member sends clients of TCP port {', '.join(map(str, spec['ports']))} to the leader, "
-            "and holds their requests while no member can take them. Open connections are reset once. Programs on "
-            f"a member, such as nginx, bypass it unless they use 127.0.0.1:{spec['watch_port'] + 1}.",
+            "and holds their requests while no member can take them. Open connections are reset once.",
             *([f"The package haproxy is installed on {', '.join(lacking)}."] if lacking else []),
         ]
+        if proxy.relayed:
+            relays = ", ".join(map(str, sorted({relay["port"] for relay in spec["relays"].values()})))
+            sentences.append(
+                f"Requests for the loopback port {', '.join(map(str, proxy.relayed))} travel between the members' "
+                f"proxies on TCP port {relays}, with a key but unencrypted."
+            )
+    sentences += [
+        f"{finding.message} To prevent that, {finding.remedy}."
+        for finding in proxy.findings
+        if finding.id == PORT_NOT_NAMED.id
+    ]
     if plan_peers(run) and not any(check_peers(run, future_clients)):
         sentences.append("The execution clients become peers, so each of them passes transactions on to the leader.")
     return " ".join(sentences) or f"{FOLLOW_THE_LEADER} See {MANUAL}"

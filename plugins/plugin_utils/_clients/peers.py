@@ -47,6 +47,13 @@ def are_all_peered(run: Run) -> bool:
     return len(manual) <= 1 and not any(client["is_trusted_only"] for client in manual)
 
 
+def will_be_peered(run: Run) -> bool:
+    """Like ``are_all_peered``, but also before the run has installed the joiners' execution clients."""
+    hosts = read_hosts(run)
+    future = [name for name in run.chain["joining"] if "peer" not in hosts.get(name, {})]
+    return are_all_peered(run) or (bool(future) and wants_peers(run) and not any(check_peers(run, future)))
+
+
 def check_peers(run: Run, future_clients: Collection[str] = ()) -> Iterator[Finding]:
     """``future_clients``: the hosts on which this run is about to install a client."""
     hosts = {name: host for name, host in read_hosts(run).items() if name not in future_clients and wants_peers(run)}

@@ -7,16 +7,17 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 
 from ...module_utils._system.host_port import host_of
-from ...module_utils._types.clients import ProxyHost, ProxySpec
-from .._findings.finding import ALL, BLOCK, WARN, Finding, declare_rule
+from ...module_utils._types.clients import ClientPort, ProxyHost, ProxySpec
+from .._findings.finding import ALL, BLOCK, WARN, Finding, declare_rule, is_blocked
 from .._run.addresses import host_and_port
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports
 from .hosts import MANUAL, read_hosts
-from .peers import are_all_peered
+from .peers import are_all_peered, will_be_peered
+from .proxy_hosts import check_hosts
 
 PORT_REFUSED = declare_rule(
     "proxy-port-refused",
@@ -24,8 +25,8 @@ PORT_REFUSED = declare_rule(
     WARN,
     why="The client proxy would expose this port, or cut off its clients. It is a warning, and the port is left out, "
     "unless it is in `evnode_proxy_ports` or already intercepted.",
-    evidence="the listening sockets of the node or its execution client on every member, and the reply of the node's "
-    "application to an `OPTIONS` request.",
+    evidence="the listening sockets of the node or its execution client on every member, the `IPAddressDeny=` of "
+    "its unit, and the reply of the node's application to an `OPTIONS` request.",
     remedy="make the port listen on every member's evnode_address, or list only the other client ports in "
     "evnode_proxy_ports",
 )
@@ -37,22 +38,31 @@ NO_PORT = declare_rule(
     message="The client proxy is not set up, because it found no port that it may intercept: {found}",
     remedy=f"send clients through a load balancer that checks /leader; see {MANUAL}#external-load-balancer",
 )
-HOST_UNFIT = declare_rule(
-    "proxy-host-unfit",
+PORT_NOT_NAMED = declare_rule(
+    "proxy-port-not-named",
+    WARN,
     BLOCK,
-    why="The client proxy needs TPROXY in nftables, HAProxy 2.2, the watch service, and two free ports.",
-    evidence="`nft --check`, `haproxy -v`, the watch service's unit, and the host's listening sockets.",
-    message="The client proxy cannot run on this host: {found}",
-    remedy="fix this, or set evnode_client_proxy: false",
+    why="A port that listens on loopback only usually has a front end, such as nginx, whose clients reach a follower "
+    "unless the proxy intercepts it. That opens the port to the other members' proxies, so the inventory has to ask "
+    "for it. It is an error if the port is already intercepted.",
+    evidence="as for `proxy-port-refused`.",
+    message="Clients of TCP port {found}, which listens on loopback only, would reach a follower, and lose their "
+    "transactions",
+    remedy=f"name the port in evnode_proxy_ports; see {MANUAL}#tls-in-front-of-every-member",
 )
+_UNUSED = "neither the node's application nor the execution client's JSON-RPC uses it"
 
 
 class ProxyPlan(t.NamedTuple):
-    """``spec`` is None if there must be no proxy. ``running``: the members whose client ports are open."""
+    """``spec`` is None if there must be no proxy. ``running``: the members whose client ports are open.
+
+    ``relayed``: the intercepted ports that listen on loopback only.
+    """
 
     spec: ProxySpec | None = None
     running: t.Sequence[str] = ()
     findings: t.Sequence[Finding] = ()
+    relayed: t.Sequence[int] = ()
 
 
 def reserved_ports(run: Run) -> dict[int, str]:
@@ -72,60 +82,95 @@ def reserved_ports(run: Run) -> dict[int, str]:
     return reserved
 
 
+def format_port_setting(ports: Collection[int]) -> str:
+    return f"evnode_proxy_ports: [{', '.join(map(str, sorted(ports)))}]"
+
+
 def plan_proxy(run: Run) -> ProxyPlan:
     hosts = {name: host["proxy"] for name, host in read_hosts(run).items() if "proxy" in host}
     if not hosts or not run.settings.get("evnode_client_proxy"):
         return ProxyPlan()
-    listening = {
-        name: {port["port"]: port["problem"] for port in host["ports"]}
-        for name, host in hosts.items()
-        if host["ports"] is not None
-    }
-    chosen, reserved = set(run.settings.get("evnode_proxy_ports")), reserved_ports(run)
-    intercepted = {port for host in hosts.values() for port in host["intercepted"]}
-    served = {port for ports in listening.values() for port in ports}
-    candidates = chosen or (served if listening else intercepted)
-    problems = {
-        port: f"port {port}: {problem}"
-        for port in sorted(candidates)
-        if (problem := f"it is the {reserved[port]} port" if port in reserved else _find_problem(port, listening))
-    }
-    ports, required = sorted(candidates - problems.keys()), chosen | intercepted
-    if not listening and not intercepted:
-        ports = []
-    if not ports and not required & problems.keys():
-        silent = "no node or execution client in a systemd unit serves clients"
-        return ProxyPlan(findings=[NO_PORT(ALL, "a client port", "; ".join(problems.values()) or silent)])
-    findings = [
-        PORT_REFUSED(
-            ALL,
-            "a port for clients",
-            f"The client proxy cannot intercept {problem}",
-            "remove it from evnode_proxy_ports" if port in reserved else "",
-            severity=BLOCK if port in required else WARN,
-        )
-        for port, problem in problems.items()
-    ]
+    is_peered = will_be_peered(run)
+    ports = _Ports(hosts, set(run.settings.get("evnode_proxy_ports")), reserved_ports(run), is_peered=is_peered)
+    findings = list(ports.check())
+    if not ports.usable and not is_blocked(findings):
+        return ProxyPlan(findings=findings)
     # Until the old cluster is rolled back, a member that is being removed may be its leader.
     members = {node_id: host_of(address) for node_id, address in run.chain["taken_out"].items()}
     members = {name: address for name, address in members.items() if address not in run.addresses.values()}
+    relayed = sorted(ports.usable & ports.loopback)
     spec: ProxySpec = {
-        "ports": ports,
+        "ports": sorted(ports.usable),
         "watch_port": run.settings.get("evnode_watch_port"),
         "members": {**members, **run.addresses},
         "is_peered": are_all_peered(run),
+        "relays": {name: host["relay"] for name, host in hosts.items()} if relayed else {},
     }
-    return ProxyPlan(spec, list(listening), [*findings, *_check_hosts(hosts)])
+    return ProxyPlan(spec, list(ports.listening), [*findings, *check_hosts(hosts, is_peered=is_peered)], relayed)
 
 
-def _find_problem(port: int, listening: Mapping[str, Mapping[int, str | None]]) -> str | None:
-    for name, ports in listening.items():
-        if problem := ports.get(port, "neither the node's application nor the execution client's JSON-RPC uses it"):
-            return f"on {name}, {problem}"
-    return None
+class _Ports:
+    """Sorts the ports that the members serve into those that the proxy takes, and those that it leaves out."""
 
+    def __init__(
+        self, hosts: Mapping[str, ProxyHost], chosen: set[int], reserved: Mapping[int, str], *, is_peered: bool
+    ) -> None:
+        self._hosts, self._reserved = hosts, reserved
+        self.listening = {
+            name: {port["port"]: port for port in host["ports"]}
+            for name, host in hosts.items()
+            if host["ports"] is not None
+        }
+        intercepted = {port for host in hosts.values() for port in host["intercepted"]}
+        served = {port for ports in self.listening.values() for port in ports}
+        self.loopback = {port for port in served if all(each["is_loopback"] for each in self._readings(port).values())}
+        if not self.listening:
+            self.loopback = {port for host in hosts.values() for port in host["relayed"]}
+        candidates = chosen or (served if self.listening else intercepted)
+        # Every execution client passes transactions on, so a front end can keep using its own.
+        self._is_needless = is_peered and bool(candidates) and candidates <= self.loopback
+        candidates = candidates - self.loopback if is_peered else candidates
+        self._required = chosen | intercepted
+        self._problems = {port: problem for port in sorted(candidates) if (problem := self._find_problem(port))}
+        self._unnamed = (candidates & self.loopback) - chosen - self._problems.keys()
+        self.usable = candidates - self._problems.keys() - self._unnamed if self.listening or intercepted else set()
 
-def _check_hosts(hosts: Mapping[str, ProxyHost]) -> Iterator[Finding]:
-    for name, host in hosts.items():
-        if host["problem"]:
-            yield HOST_UNFIT(name, "a host that can run the proxy", host["problem"])
+    def _readings(self, port: int) -> dict[str, ClientPort]:
+        return {name: ports[port] for name, ports in self.listening.items() if port in ports}
+
+    def _find_problem(self, port: int) -> str | None:
+        if port in self._reserved:
+            return f"it is the {self._reserved[port]} port"
+        for name, ports in self.listening.items():
+            if problem := ports[port]["problem"] if port in ports else _UNUSED:
+                return f"on {name}, {problem}"
+            if ports[port]["is_loopback"] and port not in self.loopback:
+                return f"on {name}, it listens on loopback only, unlike on other members"
+            if port in self.loopback and not self._hosts[name]["local"]["can_route"]:
+                return f"on {name}, it listens on loopback only, where the proxy cannot tell the node from its clients"
+        return None
+
+    def check(self) -> Iterator[Finding]:
+        problems = {port: f"port {port}: {problem}" for port, problem in self._problems.items()}
+        if self._unnamed:
+            yield PORT_NOT_NAMED(
+                ALL,
+                "that it is named in evnode_proxy_ports",
+                ", ".join(map(str, sorted(self._unnamed))),
+                f"add '{format_port_setting(self.usable | self._unnamed)}' to the inventory, without a port that takes "
+                f"no transactions; see {MANUAL}#tls-in-front-of-every-member",
+                severity=BLOCK if self._unnamed & self._required else WARN,
+            )
+        elif not self.usable and not self._required & problems.keys():
+            silent = "no node or execution client in a systemd unit serves clients"
+            if not self._is_needless:
+                yield NO_PORT(ALL, "a client port", "; ".join(problems.values()) or silent)
+            return
+        for port, problem in problems.items():
+            yield PORT_REFUSED(
+                ALL,
+                "a port for clients",
+                f"The client proxy cannot intercept {problem}",
+                "remove it from evnode_proxy_ports" if port in self._reserved else "",
+                severity=BLOCK if port in self._required else WARN,
+            )

@@ -11,6 +11,7 @@ import typing as t
 from collections.abc import Collection, Mapping
 
 from ...module_utils._node import flags
+from ...module_utils._node.da_polling import without_polling
 from ...module_utils._system import unit_file
 from ...module_utils._types.profile import Profile
 from .secret_files import secret_files
@@ -58,6 +59,11 @@ def secret_values(profile: Profile, contents: Mapping[str, bytes]) -> list[str]:
     variables = [pair for text in texts for pair in unit_file.parse_environment_file(text).items()]
     values = [value for name, value in variables if flags.is_secret(name) and _SECRET_VALUE.match(value)]
     return sorted(values, key=len, reverse=True)
+
+
+def drop_polling(yaml: bytes) -> bytes:
+    """Return evnode.yaml with the operator's DA address. The user name for polling would be masked like a secret."""
+    return without_polling(yaml.decode("utf-8", "surrogateescape")).encode("utf-8", "surrogateescape")
 
 
 def mask_values(data: _T, secrets: Collection[str]) -> _T:

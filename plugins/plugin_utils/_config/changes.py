@@ -18,6 +18,7 @@ from .._run.registered import Result
 from .._run.run import Run
 from . import sources
 from .compare import ConfigState, config_state, rollback_changes
+from .da_polling import wants_polling
 from .dependencies import find_refused_changes
 from .desired import Applied, carried_overrides
 from .file_set import has_outdated_timings
@@ -153,6 +154,7 @@ def check_config(run: Run) -> ConfigCheck:
     if states and not lines:
         lines = [f"The configuration of {', '.join(states)} matches the inventory."]
     lines += _timeout_note(run, states, restarts) if not errors else []
+    lines += _polling_note(run, states) if not errors else []
     lines += _earlier_version_note(run)
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
@@ -246,6 +248,19 @@ def _earlier_version_note(run: Run) -> list[str]:
         f"{path}.store to your backup jobs. See docs/operate/backup.md#existing-backup-jobs."
     )
     return [note, warning] if names else []
+
+
+def _polling_note(run: Run, states: Mapping[str, ConfigState]) -> list[str]:
+    original = _find_original(run)
+    if not original:
+        return []
+    inputs = {name: sources.inputs_of(run, name, original) for name in states}
+    waiting = [name for name, each in inputs.items() if not each.polls_da and wants_polling(run, original, each)]
+    note = (
+        f"DA polling, which keeps DA-included heights from freezing, is not on yet for {', '.join(waiting)}. To turn "
+        f"it on with a rolling restart, run: {typed_command('restart')}"
+    )
+    return [note] if waiting else []
 
 
 def _timeout_note(run: Run, states: Mapping[str, ConfigState], restarts: Sequence[str]) -> list[str]:

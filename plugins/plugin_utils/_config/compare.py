@@ -23,6 +23,7 @@ from .member_files import override_problems
 from .original import Original, has_own_unit
 from .snapshot import (
     APPLICATION_FLAGS,
+    DA_POLLING,
     VARIABLE,
     Snapshot,
     as_texts,
@@ -157,7 +158,7 @@ def _operator_values(values: Mapping[str, str]) -> dict[str, str]:
 def _generated_inputs(inputs: Inputs) -> dict[str, str]:
     """Return the inputs that cannot be compared with a file, because the collection combines them with its own."""
     overrides = {key: value for key, value in as_texts(inputs.overrides).items() if is_generated(key)}
-    return {**overrides, _EXTRA_PEERS: ",".join(inputs.extra_peers)}
+    return {**overrides, _EXTRA_PEERS: ",".join(inputs.extra_peers), DA_POLLING: "on" if inputs.polls_da else "off"}
 
 
 def _setting_for(key: str) -> str:

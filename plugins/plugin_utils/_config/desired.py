@@ -24,6 +24,7 @@ class Inputs(t.NamedTuple):
     """The inventory's settings for the configuration of one member. Empty ``application_flags`` keep the original's.
 
     ``vaulted``: the keys with a value from Ansible Vault, which stays masked after it has left the inventory.
+    ``polls_da``: whether the collection makes the node poll its DA node, in every mode but single.
     """
 
     overrides: Mapping[str, object]
@@ -31,6 +32,7 @@ class Inputs(t.NamedTuple):
     environment: Mapping[str, str]
     extra_peers: Sequence[str]
     vaulted: Sequence[str] = ()
+    polls_da: bool = False
 
 
 class Applied(t.NamedTuple):
@@ -45,8 +47,10 @@ class Applied(t.NamedTuple):
     pending: Sequence[str]
 
     def to_json(self) -> str:
-        record = {**self._asdict(), "inputs": self.inputs._asdict()}
-        return json.dumps(record, indent=1, sort_keys=True, default=str) + "\n"
+        inputs = self.inputs._asdict()
+        if not self.inputs.polls_da:
+            del inputs["polls_da"]  # the records of earlier versions stay unchanged
+        return json.dumps({**self._asdict(), "inputs": inputs}, indent=1, sort_keys=True, default=str) + "\n"
 
     @classmethod
     def of(cls, on_disk: OnDisk) -> Applied | None:

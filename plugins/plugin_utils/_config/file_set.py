@@ -154,6 +154,7 @@ def _request(run: Run, name: str, original: Original, inputs: Inputs, options: O
         overrides=inputs.overrides,
         vaulted=inputs.vaulted,
         application_flags=inputs.application_flags or None,
+        polls_da=inputs.polls_da,
     )
 
 

@@ -22,6 +22,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._member.mode import MODES
 from ...module_utils._member.store import member_path
 from ...module_utils._node import flags
+from ...module_utils._node.da_polling import with_polling
 from ...module_utils._node.host_address import contains_address, replace_address, rewrite_for_host
 from ...module_utils._system import unit_file
 from ...module_utils._system.errors import HaError
@@ -99,6 +100,7 @@ class Request:
     application_flags: Sequence[str] | None = None
     origin_address: str | None = None
     """The address of the host that ``base`` and ``arguments`` were written for, by default the sequencer's."""
+    polls_da: bool = False
 
 
 class ModeFiles(t.NamedTuple):
@@ -349,6 +351,7 @@ class _Builder:
     def follower_settings(self) -> dict[str, object]:
         return {
             **self._host_settings(),
+            **self._polling_settings(),
             "node.aggregator": False,
             # ev-node accepts a catch-up timeout on a sequencer only.
             "node.catchup_timeout": "0s",
@@ -393,6 +396,7 @@ class _Builder:
         other_addresses = [multiaddr(member, self.listen) for member in other_members]
         return {
             **self._host_settings(),
+            **self._polling_settings(),
             "node.aggregator": True,
             "raft.enable": True,
             "db_path": member_path(self.request.profile["db_path"]),
@@ -437,6 +441,10 @@ class _Builder:
                 # Absolute, because ev-node resolves a relative path from its working directory.
                 host_settings["signer.signer_path"] = posixpath.dirname(str(path))
         return host_settings
+
+    def _polling_settings(self) -> dict[str, object]:
+        """The user name in the address also keeps it off the command line."""
+        return {"da.address": with_polling(str(self._value("da.address")))} if self.request.polls_da else {}
 
     def _listen_address(self) -> str:
         if self.listen.split("/")[2] in ("0.0.0.0", "::") or "p2p.listen_address" in self.request.overrides:

@@ -11,7 +11,7 @@ import re
 from collections.abc import Iterator, Mapping
 
 from ...module_utils._node import flags
-from ...module_utils._system.unit_file import ARGUMENTS_VARIABLE, VARIABLE_NAME
+from ...module_utils._system.unit_file import ARGUMENTS_VARIABLE, DA_ARGUMENTS_VARIABLE, VARIABLE_NAME
 from .._findings.finding import BLOCK, WARN, Finding, declare_rule
 from . import effective as _effective
 from .member_files import override_problems
@@ -26,7 +26,7 @@ _PER_HOST = re.compile(
     r"da\.(address|auth_token|signing_addresses|start_height|submit_options)|(log|instrumentation)\..+"
 )
 _SECTIONS = frozenset({"DA", "INSTRUMENTATION", "LOG", "NODE", "P2P", "PRUNING", "RAFT", "RPC", "SIGNER"})
-_RESERVED_VARIABLES = frozenset({ARGUMENTS_VARIABLE, "DB_PATH", "LIBP2P_TCP_REUSEPORT"})
+_RESERVED_VARIABLES = frozenset({ARGUMENTS_VARIABLE, DA_ARGUMENTS_VARIABLE, "DB_PATH", "LIBP2P_TCP_REUSEPORT"})
 
 
 CONFIG_OVERRIDE = declare_rule(

@@ -188,6 +188,7 @@ class Reading:
             "after": unit_settings["after"],
             "binary": raw["binary"],
             "binary_sha256": probed.get("binary_sha256"),
+            "can_poll_da": bool(probed.get("binary_can_poll")),
             "home": home,
             "yaml_path": raw["yaml"]["path"],
             "genesis_path": os.path.join(home, "config", "genesis.json"),

@@ -13,11 +13,13 @@ import typing as t
 from collections.abc import Collection, Mapping, Sequence
 
 from ...module_utils._node import flags
+from ...module_utils._node.da_polling import without_polling
 from ...module_utils._system import unit_file
 from ...module_utils._types.config import ModeTexts
 from . import effective, node_yaml
 
 APPLICATION_FLAGS = "application flags"
+DA_POLLING = "DA polling"
 VARIABLE = "variable "
 """Prefix of an environment variable's name among the keys of ``Snapshot.values``."""
 LISTENERS = ("rpc.address", "instrumentation.prometheus_listen_addr", "instrumentation.pprof_listen_addr")
@@ -25,7 +27,7 @@ _MAX_SHOWN = 2000
 _GENERATED = frozenset(
     {
         "db_path", "home", "node.aggregator", "p2p.listen_address", "p2p.peers", "signer.signer_path",
-        flags.PASSPHRASE_FLAG, f"{VARIABLE}LIBP2P_TCP_REUSEPORT", *LISTENERS,
+        flags.PASSPHRASE_FLAG, f"{VARIABLE}LIBP2P_TCP_REUSEPORT", *LISTENERS, DA_POLLING,
     }
 )  # fmt: skip
 
@@ -44,7 +46,11 @@ class Snapshot(t.NamedTuple):
         return cls(base64.b64decode(texts["yaml"]), arguments, variables)
 
     def file_settings(self) -> dict[str, object]:
-        """Return the settings in evnode.yaml. There are none in a file that cannot be parsed, for the node as well."""
+        """Return the settings in evnode.yaml, with ``da.address`` as the operator wrote it."""
+        return _without_polling(self._written_settings())
+
+    def _written_settings(self) -> dict[str, object]:
+        """There are none in a file that cannot be parsed, for the node as well."""
         try:
             settings = node_yaml.flatten(node_yaml.load(self.yaml))
         except node_yaml.NodeYamlError:
@@ -53,18 +59,28 @@ class Snapshot(t.NamedTuple):
 
     def settings(self) -> dict[str, object]:
         """Return the settings of file and command line. A flag wins over the file."""
-        return {**self.file_settings(), **effective.file_settings(flags.parse(self.arguments).flags)}
+        return _without_polling(self._started_settings())
+
+    def _started_settings(self) -> dict[str, object]:
+        return {**self._written_settings(), **effective.file_settings(flags.parse(self.arguments).flags)}
 
     def values(self) -> dict[str, str]:
         """Return everything that affects the node as text: settings, application flags and variables."""
-        line = flags.parse(self.arguments)
+        line, started = flags.parse(self.arguments), self._started_settings()
+        settings = _without_polling(started)
         return {
-            **as_texts(self.settings()),
+            **as_texts(settings),
+            **({DA_POLLING: "on"} if settings.get("da.address") != started.get("da.address") else {}),
             "home": line.home or "",
             flags.PASSPHRASE_FLAG: line.flags.get(flags.PASSPHRASE_FLAG, ""),
             APPLICATION_FLAGS: shlex.join(line.application),
             **{f"{VARIABLE}{name}": value for name, value in self.environment.items()},
         }
+
+
+def _without_polling(settings: dict[str, object]) -> dict[str, object]:
+    address = settings.get("da.address")
+    return {**settings, "da.address": without_polling(address)} if isinstance(address, str) else settings
 
 
 def is_generated(key: str) -> bool:

@@ -15,10 +15,12 @@ import base64
 import typing as t
 from collections.abc import Mapping
 
+from ...module_utils._node.da_polling import with_polling
 from ...module_utils._types.config import OnDisk
 from ...module_utils._types.mode import Mode
 from .._run.registered import Result
 from .._run.run import Run
+from .da_polling import waits_for_restart, wants_polling
 from .desired import Inputs, desired, last_applied, single_arguments, single_yaml
 from .member_files import read_arguments
 from .original import Original, OriginalError, has_own_unit, of_cluster, without_generated
@@ -134,18 +136,22 @@ def inputs_of(run: Run, name: str, original: Original, *, is_invalid: bool = Fal
     """Return the inputs that this run applies: the inventory's, or the last applied ones if those are invalid."""
     inputs = inventory_inputs(run, name)
     checked = run.result(Result.NODE_CONFIG_CHECKED) or {}
+    readings = cluster_readings(run)
     # A rollback continues if the check itself has failed.
     if not (is_invalid or checked.get("invalid") or checked.get("failed")):
-        return inputs
-    readings = cluster_readings(run)
+        on_disk = readings.get(name)
+        polls_da = not waits_for_restart(run, on_disk) and wants_polling(run, original, inputs, on_disk)
+        return inputs._replace(polls_da=polls_da)
     # A host that is not a member yet gets the settings of one that is.
     return last_applied(original, readings.get(name) or readings.get(run.sequencer), inputs)
 
 
 def desired_settings(run: Run, name: str) -> dict[str, object]:
-    """Return the operator's settings for a member, by dotted key."""
+    """Return the operator's settings for a member, by dotted key, with the ``da.address`` that its node gets."""
     original = original_of(run)
-    return desired(original, inputs_of(run, name, original), run.addresses[name]).settings()
+    inputs = inputs_of(run, name, original)
+    settings = desired(original, inputs, run.addresses[name]).settings()
+    return {**settings, "da.address": with_polling(str(settings["da.address"]))} if inputs.polls_da else settings
 
 
 def desired_variables(run: Run, name: str) -> dict[str, str]:

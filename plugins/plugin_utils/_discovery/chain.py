@@ -28,6 +28,7 @@ from .._run.actions import Absence, select_actions
 from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, Cluster, Endpoint, OutdatedSequencer
 from .._run.connection_errors import is_sudo_error
+from .._run.halt import refuse_during_halt
 from .._run.members import Host, hosts_from
 from .._run.registered import Result
 from .._run.request import PREPARE, STAGES
@@ -55,6 +56,7 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
     stages = _stages(run)
+    refuse_during_halt(run, stages)
     state, outdated = _find_state(hosts, sequencer, stages)
     unread = unreadable(run.results.discovered, "sequencer")
     _refuse_wrong_access(run, stages, hosts, unread)

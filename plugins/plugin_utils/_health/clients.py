@@ -9,15 +9,19 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Iterator, Mapping
 
+from ...module_utils._system.service_names import PROXY, PROXY_RULES, service_unit
 from ...module_utils._types.clients import PeerStatus, ProxyStatus
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._clients.hosts import MANUAL
 from .._clients.path import FOLLOW_THE_LEADER
+from .._clients.proxy import format_port_setting
 from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.run import Run
+from .._run.running_nodes import instrumentation_ports
 
+NOT_ROUTED = "clients-not-routed"
 _PROXY, _PEERS = "client-proxy", "execution-peers"
 
 
@@ -40,34 +44,62 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
         if why := status["reasons"].get("clients"):
             message = f"Its client proxy and peers could not be checked: {why}."
             yield Finding("client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}")
-    yield from _check_proxies(run, proxies, members)
-    yield from _check_routes({name: each for name, each in proxies.items() if not each["error"]}, running, producer)
+    yield from _check_proxies(run, proxies, members, running)
+    yield from _check_routes(proxies, running, producer)
     unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
     yield from unpeered
     chain, is_peered = run.find_chain(), not unpeered and all(name in peers for name in members)
     is_due = (chain and chain["state"] == "single") or run.settings.get("evnode_client_proxy")
-    if members and is_due and not proxies and not is_peered:
+    is_unrouted = run.settings.get("evnode_client_proxy") and not all(name in peers for name in members)
+    unnamed = list(_check_loopback_ports(run, statuses, members)) if is_unrouted else []
+    yield from unnamed
+    if members and is_due and not proxies and not is_peered and not unnamed:
         remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
-        yield Finding("clients-not-routed", NOTICE, ALL, FOLLOW_THE_LEADER, remedy)
+        yield Finding(NOT_ROUTED, NOTICE, ALL, FOLLOW_THE_LEADER, remedy)
 
 
-def _check_proxies(run: Run, proxies: Mapping[str, ProxyStatus], members: t.Sequence[str]) -> Iterator[Finding]:
+def _check_proxies(
+    run: Run, proxies: Mapping[str, ProxyStatus], members: t.Sequence[str], running: t.Sequence[str]
+) -> Iterator[Finding]:
     remedy = f"Run {typed_command('clients')}"
     for name, proxy in proxies.items():
         if proxy["error"]:
-            yield Finding(_PROXY, DEGRADED, name, f"Its client proxy is not working: {proxy['error']}.", remedy)
+            message = f"Its client proxy is not working: {proxy['error']}."
+            yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}")
         elif unknown := [member for member in members if member not in proxy["unreached"]]:
             yield Finding(_PROXY, DEGRADED, name, f"Its client proxy does not know {', '.join(unknown)}.", remedy)
+        elif proxy["moved"] and name in running:
+            message = (
+                f"Its TCP port {', '.join(map(str, proxy['moved']))} no longer listens on the addresses that the "
+                "client proxy intercepts. The proxy may expose the port, or let clients reach a follower."
+            )
+            yield Finding(_PROXY, DEGRADED, name, message, remedy)
+    if outdated := [name for name, proxy in proxies.items() if proxy["is_outdated"]]:
+        message = (
+            f"The client proxy of {', '.join(outdated)} is from version 1.1.0. Programs and containers on a member, "
+            "such as nginx, bypass it."
+        )
+        yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy)
     for name in members if proxies else ():
         if name not in proxies:
             message = f"{name} has no client proxy, unlike other members. Its clients do not reach the leader."
             yield Finding(_PROXY, DEGRADED, name, message, remedy)
 
 
+def _describe_start(run: Run, name: str) -> str:
+    """That also works while a member is down, unlike the playbook."""
+    unit = str(run.settings.get("evnode_service")).removesuffix(".service")
+    units = f"{service_unit(PROXY, unit)} {service_unit(PROXY_RULES, unit)}"
+    return f", or 'systemctl start {units}' on {name} if they were only stopped"
+
+
 def _check_routes(
     proxies: Mapping[str, ProxyStatus], running: t.Sequence[str], producer: str | None
 ) -> Iterator[Finding]:
-    for target in running:
+    # The other proxies cannot reach a member whose own proxy is broken, which has its finding.
+    broken = [name for name, proxy in proxies.items() if proxy["error"] or proxy["moved"]]
+    proxies = {name: proxy for name, proxy in proxies.items() if not proxy["error"]}
+    for target in (name for name in running if name not in broken):
         unreached = {name: ports for name, proxy in proxies.items() if (ports := proxy["unreached"].get(target))}
         if unreached:
             numbers = sorted({port for ports in unreached.values() for port in ports})
@@ -80,7 +112,10 @@ def _check_routes(
             )
             needs_watch = any(proxy["watch_port"] in numbers for proxy in proxies.values())
             service = "watch service (evnode-watch-*.service)" if needs_watch else "node or execution client"
-            remedy = f"Check that its {service} listens there, and the firewalls between the members."
+            remedy = (
+                f"Check that its {service} listens there, and that the firewalls admit the members without a limit on "
+                f"connections per source. If you have replaced a member, run {typed_command('clients')}"
+            )
             yield Finding(_PROXY, DEGRADED, target, message, remedy)
     for name, proxy in proxies.items():
         if producer and proxy["unreached"].get(producer) == [] and list(proxy["leaders"]) != [producer]:
@@ -88,6 +123,36 @@ def _check_routes(
             message = f"Its client proxy sends requests to {targets}, but {producer} produces the blocks."
             remedy = f"Unless the leader has just changed, check /leader on port {proxy['watch_port']} of each member."
             yield Finding(_PROXY, DEGRADED, name, message, remedy)
+
+
+def _check_loopback_ports(run: Run, statuses: Mapping[str, Status], members: t.Sequence[str]) -> Iterator[Finding]:
+    """An inventory that lists other ports has left this one out on purpose, presumably."""
+    intercepted = {port for proxy in proxies_of(statuses).values() for port in proxy["ports"]}
+    unrouted = {port for name in members for port in _list_loopback_ports(statuses[name])} - intercepted
+    chosen = set(run.settings.get("evnode_proxy_ports"))
+    if not unrouted:
+        return
+    message = (
+        f"TCP port {', '.join(map(str, sorted(unrouted)))} listens on loopback only, and the client proxy does not "
+        "intercept it. Transactions that a front end such as nginx sends there on a follower are in no block."
+    )
+    remedy = f"Run {typed_command('clients')}"
+    if not unrouted <= chosen:
+        setting = format_port_setting(intercepted | unrouted)
+        remedy = f"Add '{setting}' to the inventory, without a port that takes no transactions. {remedy}"
+    yield Finding(
+        "client-port-not-routed", NOTICE if chosen and not chosen & unrouted else DEGRADED, ALL, message, remedy
+    )
+
+
+def _list_loopback_ports(status: Status) -> set[int]:
+    """Leave out the ports of ev-node itself. A profile that could not be read has a finding of its own."""
+    if not (profile := status.get("profile")):
+        return set()
+    return set(status["clients"]["loopback_ports"]) - {
+        *profile["ports"].values(),
+        *instrumentation_ports(profile["effective"]),
+    }
 
 
 def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]:

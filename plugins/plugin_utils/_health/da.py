@@ -11,6 +11,7 @@ import math
 from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._node import da_client
+from ...module_utils._node.da_position import MARGIN
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.da import DaProgress, DaReading, DaStatus
 from ...module_utils._types.profile import Profile
@@ -46,7 +47,8 @@ DA_PUBLISHING = declare_rule(
 DA_INCLUDED_BEHIND = declare_rule(
     "da-included-behind",
     WARN,
-    why="A member prunes and finalizes blocks only up to its DA-included height, which ev-node can stop advancing.",
+    why="A member prunes blocks only up to its DA-included height, which ev-node can stop advancing. `status` prints "
+    "only a note unless `pruning.pruning_mode` is `all`.",
     evidence="the time span of the submitted blocks that the member has not seen included. The limit is twice that "
     "of `da-not-publishing`. A height that rises within 8 s is catching up, and is not reported.",
     remedy=f"see {MANUAL}#frozen-included-height",
@@ -109,7 +111,7 @@ def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_
     elif is_producer:
         yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
     if is_frozen(da, settings):
-        yield _included_behind(name, status, da)
+        yield _included_behind(name, status, da, settings)
 
 
 def is_submission_stalled(progress: DaProgress, settings: Mapping[str, object]) -> bool:
@@ -142,10 +144,20 @@ def rank_successors(names: Sequence[str], statuses: Mapping[str, Status]) -> lis
 
 
 def repair_start_heights(statuses: Mapping[str, Status]) -> dict[str, int]:
-    """Return the DA height of each member's last included block. A restart alone may resume after it."""
+    """Return the DA height from which each member has to read again.
+
+    The one that its host has recorded also passes a repeated header, and is not below the DA node's oldest height.
+    """
     readings = {name: status["da"] for name, status in statuses.items() if status["da"]}
     first = min(filter(None, (da["first_da_height"] for da in readings.values())), default=0)
-    return {name: da["included_da_height"] or first for name, da in readings.items()}
+    return {
+        name: da.get("start_height") or max((da["included_da_height"] or 0) - MARGIN, first, 1)
+        for name, da in readings.items()
+    }
+
+
+def prunes_blocks(settings: Mapping[str, object]) -> bool:
+    return settings.get("pruning.pruning_mode") == "all"
 
 
 def _exceeds(lag_s: float | None, blocks: int, timeout_s: float, settings: Mapping[str, object]) -> bool:
@@ -162,8 +174,9 @@ def describe_inclusion_lag(progress: DaProgress) -> str:
     )
 
 
-def _included_behind(name: str, status: Status, da: DaStatus) -> Finding:
-    message = f"This member's {describe_inclusion_lag(da)}, and frozen. It neither prunes nor finalizes later blocks"
+def _included_behind(name: str, status: Status, da: DaStatus, settings: Mapping[str, object]) -> Finding:
+    cost = "It does not prune later blocks" if prunes_blocks(settings) else "Blocks are still produced and published"
+    message = f"This member's {describe_inclusion_lag(da)}, and frozen. {cost}"
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:
         remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
@@ -208,7 +221,9 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
         settings = node_settings(run, status.get("profile"))
         for result in check_node(name, status, settings, is_producer=name == producer):
             if result.severity == WARN:
-                yield Finding(result.id, DEGRADED, name, result.message, as_sentence(result.remedy))
+                is_harmless = result.id == DA_INCLUDED_BEHIND.id and not prunes_blocks(settings)
+                severity = NOTICE if is_harmless else DEGRADED
+                yield Finding(result.id, severity, name, result.message, as_sentence(result.remedy))
         da = status["da"]
         if status["raft"] and da and da.get("is_advancing") and is_inclusion_behind(da, settings):
             yield Finding("da-catching-up", NOTICE, name, f"Its {describe_inclusion_lag(da)}, and rising.", "")
@@ -217,7 +232,7 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     if pinned := [name for name in caught_up if _overrides(run, name).get("da.start_height")]:
         message = (
             f"da.start_height is still set for {', '.join(pinned)}. A follower reads the DA layer from that height at "
-            "every restart, and its DA-included height freezes once the DA node has pruned it."
+            "every restart, instead of from its recorded position, and freezes once the DA node has pruned it."
         )
         remedy = f"Remove it from evnode_config_overrides, and run {typed_command('restart')}"
         yield Finding("da-start-height-set", NOTICE, ALL, message, remedy)

@@ -24,15 +24,18 @@ from .._run.running_nodes import block_age_s, height_of, profiles_of
 from . import table as status_table
 from .clients import client_reasons
 from .config import RESTART_PENDING, config_reasons
-from .da import health_reasons
-from .in_sync import DISK_FULL, MEMBER_SILENT, STOPPED
+from .da import DA_UNREAD, health_reasons
+from .halt import HALTED, find_halt
+from .in_sync import ABANDONED_BLOCK, CRASH_LOOP, DISK_FULL, MEMBER_SILENT, STOPPED
 from .member import member_problem, other_hosts
 from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
+from .remedies import adapt_remedy
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
 _LOW_BYTES = 2 << 30
+BACKUP_JOBS = "backup-jobs"
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
 
@@ -66,11 +69,11 @@ def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) 
     if chain and chain["state"] == "cluster" and producer and not is_cluster:
         message = "The backup playbook needs a cluster, and a rollback can change the path of the block store."
         remedy = f"Update the backup jobs of {producer}. See docs/migrate/rollback.md#after-the-rollback."
-        yield Finding("backup-jobs", NOTICE, ALL, message, remedy)
+        yield Finding(BACKUP_JOBS, NOTICE, ALL, message, remedy)
     elif chain and chain["state"] == "single" and is_cluster:
         path = run.sequencer_profile["db_path"]
         message = f"{path} is now a symlink, so a backup of it contains no blocks."
-        yield Finding("backup-jobs", NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")
+        yield Finding(BACKUP_JOBS, NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")
 
 
 def unknown_settings(run: Run, _statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
@@ -136,6 +139,8 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
         is_unknown = any(finding.id == "no-sudo" for finding in findings)
         ending = "known to be in sync" if is_unknown else f"in sync, and {spare}"
         sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are {ending}.")
+    if state != HEALTHY:
+        sentences.append(_list_reasons(reasons))
     return {
         "state": state,
         "summary": " ".join(sentences),
@@ -151,29 +156,56 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     }
 
 
+def _list_reasons(reasons: Sequence[Reason]) -> str:
+    """Return the IDs of the reasons with their members, because the last line is often all that gets read."""
+    members: dict[str, list[str]] = {}
+    for entry in reasons:
+        if entry["severity"] != NOTICE:
+            names = members.setdefault(entry["id"], [])
+            if entry["member"] and entry["member"] not in names:
+                names.append(entry["member"])
+    parts = [f"{reason} ({', '.join(names)})" if names else reason for reason, names in members.items()]
+    return f"Reason{'s' if len(parts) > 1 else ''}: {', '.join(parts)}."
+
+
 def _collect_findings(
     run: Run, hosts: Hosts, blocks: Production, problems: Mapping[str, Finding | None]
 ) -> list[Finding]:
     """Return all findings, worst first, without those that only follow from another."""
+    halt = find_halt(hosts.statuses, blocks.members)
+    has_producer = blocks.is_running or any(entry.id == SPLIT_BRAIN for entry in blocks.findings)
+    if halt and halt.id == HALTED and not has_producer:
+        return [halt, *(problem for name, problem in problems.items() if problem and name in hosts.unread)]
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
     is_leaderless = any(entry.id in ("no-quorum", "no-leader") for entry in blocks.findings)
     # While blocks are stranded, the guards kill one leader after another.
     consequences = (MEMBER_SILENT.id, STOPPED) if any(entry.id == STRANDED for entry in blocks.findings) else ()
     findings = [
         *blocks.findings,
+        *([halt] if halt else []),
         *(
             problem
             for name, problem in problems.items()
             if problem
             and problem.id not in consequences
+            and not (problem.id == STOPPED and hosts.statuses[name].get("halt"))
             and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
         *other_hosts(hosts, blocks.members, blocks.producer, typed_command()),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
+    findings = [adapt_remedy(run, hosts, each) for each in findings if not _follows_from_crashes(each, problems)]
     if find_other_units(hosts.statuses):
         findings = [finding for finding in findings if finding.id in (WRONG_UNIT, "unknown-setting")]
     return sorted(findings, key=lambda finding: list(_LABELS).index(finding.severity))
+
+
+def _follows_from_crashes(finding: Finding, problems: Mapping[str, Finding | None]) -> bool:
+    """A node that keeps crashing can exit or start between two queries of one reading."""
+    problem = problems.get(finding.member)
+    if not problem or problem.id not in (CRASH_LOOP.id, ABANDONED_BLOCK.id):
+        return False
+    return finding.id in (DA_UNREAD.id, RESTART_PENDING)
 
 
 def _member_rows(run: Run, hosts: Hosts, reasons: Sequence[Reason]) -> list[StatusRow]:

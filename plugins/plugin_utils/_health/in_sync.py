@@ -75,7 +75,13 @@ EXECUTION_BEHIND = declare_rule(
     f"it is {_LAG_LIMIT}.",
     remedy="check the Engine API connection and the JWT secret between the node and its execution client",
 )
-
+ABANDONED_BLOCK = declare_rule(
+    "abandoned-block",
+    BLOCK,
+    why="ev-reth cannot replace a block with transactions that a former leader has executed but not committed.",
+    evidence="the node's journal, and the heights of the client, the node and the cluster.",
+    remedy="see docs/migrate/evm.md#abandoned-block",
+)
 
 NOT_JOINED = declare_rule(
     "not-joined",
@@ -146,7 +152,8 @@ def why_not_in_sync(name: str, status: Status, tip: Tip) -> Finding | None:
     leader by its Raft log only, but a leader whose client lags produces no blocks.
     """
     return (
-        _unit_problem(name, status)
+        _abandoned_block(name, status, tip)
+        or _unit_problem(name, status)
         or _node_problem(name, status, tip)
         or client_problem(name, status, tip.max_lag, tip.height)
     )
@@ -156,13 +163,35 @@ def _finding(identity: str, name: str, found: str, message: str, remedy: str) ->
     return Finding(identity, DEGRADED, name, message, remedy, "a member in sync", found)
 
 
+def rebuild_command(name: str, status: Status) -> str:
+    """Return the command that rebuilds a member. An EVM chain needs a copy, which is opt-in."""
+    if status["execution"] or "execution" in status["reasons"]:
+        return typed_command("rebuild", evnode_rebuild=name, evnode_seed="copy")
+    return typed_command("rebuild", evnode_rebuild=name)
+
+
 def not_joined(name: str) -> Finding:
     message = f"{name} is a member of the Raft cluster, but is not configured to run in it."
     return _finding(NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {typed_command()}")
 
 
+def _abandoned_block(name: str, status: Status, tip: Tip) -> Finding | None:
+    client = status["execution"]
+    if not client or not status.get("is_head_rejected") or tip.height < client["height"]:
+        return None
+    message = (
+        f"{name} cannot sync: its execution client has a block {client['height']} that the cluster has replaced, and "
+        "rejects the cluster's."
+    )
+    remedy = f"To remove that block, run {typed_command('restart', evnode_restart=name)}"
+    return _finding(ABANDONED_BLOCK.id, name, "its execution client has an abandoned block", message, remedy)
+
+
 def _unit_problem(name: str, status: Status) -> Finding | None:
-    rebuild = typed_command("rebuild", evnode_rebuild=name)
+    rebuild = rebuild_command(name, status)
+    if status.get("is_rebuilding"):
+        message = f"{name} is out of the cluster, because its rebuild has not finished."
+        return _finding(NOT_JOINED.id, name, "is being rebuilt", message, f"To finish it, run {rebuild}")
     if status["mode"] == Mode.ABSENT:
         message = f"{name} is a member of the Raft cluster, but its host has no node."
         return _finding(NOT_JOINED.id, name, "has no node", message, REPLACE_HINT)

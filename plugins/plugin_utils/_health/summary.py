@@ -21,9 +21,11 @@ from .._run.run import Run
 from .._run.vault import Verbatim
 from . import table as status_table
 from .clients import describe_client_path
+from .halt import HALTED
 from .health import Health, format_reasons, health, read_hosts
 from .leader_history import describe_leader_changes
 from .monitoring import monitoring_files
+from .next_steps import LISTED_NOTICES, format_next_steps, list_next_steps
 from .production import SPLIT_BRAIN, Hosts
 from .protections import MissingProtection, missing_protections
 
@@ -44,6 +46,7 @@ class RunSummary(_ClosingRequired, total=False):
     producing: str
     members: t.Sequence[StatusRow]
     missing_protections: t.Sequence[MissingProtection]
+    next_steps: t.Sequence[str]
     status_table: t.Sequence[str]
     status_file: Verbatim[str]
     monitoring: Verbatim[Mapping[str, str]]
@@ -74,17 +77,21 @@ def summarize_run(run: Run) -> RunSummary:
     summary = " ".join(filter(None, [state["summary"], _handover_note(run)]))
     peers = "" if _has_split_brain(state) else status_table.full_node_peers(hosts.statuses, run.addresses)
     missing = missing_protections(run, hosts.statuses)
+    files = {} if _is_read_only(run) else monitoring_files(run, hosts.statuses)
+    steps = list_next_steps(run, state, hosts.statuses, list(files))
+    reasons = [entry for entry in state["reasons"] if not steps or entry["id"] not in LISTED_NOTICES]
     result: RunSummary = {
         "health": state,
         "resumed": resumed and state["state"] != DOWN,
-        "lines": [*format_reasons(state["reasons"]), *_new_peers_note(run, peers), summary],
+        "lines": [*format_reasons(reasons), *_new_peers_note(run, peers), *format_next_steps(steps), summary],
+        "next_steps": steps,
         "producing": state["summary"],
         "members": state["members"],
         "missing_protections": missing,
         "failure": _failure(run, state),
         "stats": {**_statistics(run, state, summary), "evnode_missing_protections": missing},
     }
-    if not _is_read_only(run) and (files := monitoring_files(run, hosts.statuses)):
+    if files:
         result["monitoring"] = files
     if is_status:
         result["status_table"] = [
@@ -131,6 +138,9 @@ def _is_read_only(run: Run) -> bool:
 
 def _failure(run: Run, state: Health) -> str:
     is_status = "status" in run.tags.selected
+    if "halt" in run.tags.selected and not _is_read_only(run):
+        is_halted = [entry["id"] for entry in state["reasons"] if entry["severity"] == DOWN] == [HALTED]
+        return "" if is_halted and not state["producer"] else f"The chain is not halted. {state['summary']}"
     # A plan or a dry run may precede the run that ends an outage, and must not block it in a workflow.
     if state["state"] == DOWN and (is_status or _has_split_brain(state) or not _is_read_only(run)):
         return state["summary"]

@@ -99,6 +99,8 @@ def rounded_age_s(status: Status) -> float | None:
 def _role(status: Status) -> str | None:
     if status["leader"] is not None:
         return "leader" if status["leader"] else "follower"
+    if status.get("halt"):
+        return "halted"
     if "maintenance" in status and status["maintenance"]["is_on"]:
         return "maintenance"
     if status["mode"] == Mode.UNMANAGED and is_aggregator(status.get("profile")) is False:

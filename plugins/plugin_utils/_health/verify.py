@@ -20,7 +20,7 @@ from .._findings.finding import ALL, BLOCK, OK, RULES, WARN, Finding, Rule, decl
 from .._findings.typed_command import typed_command
 from .._run.results import UnreadableHost, only_readable
 from .._run.running_nodes import block_age_s, height_of, responding
-from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, tip_before, why_not_in_sync
+from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, rebuild_command, tip_before, why_not_in_sync
 from .strays import check_second_nodes
 
 _NO_MAJORITY = "one value on a majority"
@@ -124,8 +124,7 @@ def _check_quorum(chain: Chain, answering: Mapping[str, Status], silent: Mapping
         status = chain.statuses[member]
         if not isinstance(status, UnreadableHost) and (dead_end := status["reasons"].get("start")):
             remedy = (
-                f"run {typed_command('rebuild', evnode_rebuild=member)} to rebuild it. See "
-                "docs/operate/members.md#rebuild-a-member"
+                f"run {rebuild_command(member, status)} to rebuild it. See docs/operate/members.md#rebuild-a-member"
             )
             message = f"The node cannot start: {dead_end}"
             results.append(MEMBER_SILENT(member, "a node that can start", dead_end, remedy, message=message))
@@ -313,7 +312,7 @@ def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> lis
                 ", ".join(members),
                 f"block {height} with hash {parent_hash[:_HASH_DIGITS]}, on which the chain continues{source}",
                 f"another block {height}, {block_hash[:_HASH_DIGITS]} (compared from block {first} on)",
-                f"run {typed_command('rebuild', evnode_rebuild=members[0])} while another member is the leader. "
+                f"run {rebuild_command(members[0], answering[members[0]])} while another member is the leader. "
                 "See docs/troubleshoot/fork.md#orphaned-block",
                 message=f"Block {height} ({block_hash[:_HASH_DIGITS]}) is orphaned. The chain continues from a "
                 f"different block {height}, {parent_hash[:_HASH_DIGITS]}{source}. Blocks were compared from "

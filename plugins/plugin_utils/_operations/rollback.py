@@ -17,9 +17,17 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import LastBlock, Status
 from .._findings.finding import WARN, as_sentence
 from .._findings.typed_command import typed_command
-from .._health.da import DA_INCLUDED_BEHIND, da_readings, describe_inclusion_lag, is_inclusion_behind, node_settings
+from .._health.da import (
+    DA_INCLUDED_BEHIND,
+    da_readings,
+    describe_inclusion_lag,
+    is_frozen,
+    node_settings,
+    prunes_blocks,
+)
 from .._health.da_access import MANUAL as DA_MANUAL
 from .._health.da_access import access_problem
+from .._health.in_sync import rebuild_command
 from .._health.stranded_blocks import (
     MANUAL,
     committed_height,
@@ -146,7 +154,7 @@ def _describe_crash_loop(run: Run, cluster: _Cluster) -> str:
         return ""
     return (
         f"The node on {' and '.join(crashing)} keeps crashing, so it could not confirm the last block. Its journal has "
-        f"the cause. If its data is damaged, run {typed_command('rebuild', evnode_rebuild=crashing[0])} "
+        f"the cause. If its data is damaged, run {rebuild_command(crashing[0], cluster.members[crashing[0]])} "
         f"first. Or pass -e evnode_rollback_trust={run.sequencer} to continue from "
         f"the block store of {run.sequencer}, at the risk of losing blocks that only other members have."
     )
@@ -187,11 +195,18 @@ def rollback_warnings(run: Run) -> DaWarnings:
     elif reading.get("msg"):
         lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
     is_repaired = run.settings.get("evnode_repair_da")
-    if progress and not is_repaired and is_inclusion_behind(progress, node_settings(run, run.find_sequencer_profile())):
+    settings = node_settings(run, run.find_sequencer_profile())
+    if progress and not is_repaired and is_frozen(progress, settings):
+        # A real run does not stop here, so it is too late for the setting.
+        remedy = (
+            f"To repair it first, add -e evnode_repair_da=true. See {DA_MANUAL}#frozen-included-height."
+            if run.variable("ansible_check_mode")
+            else f"To repair it after the rollback, see {DA_MANUAL}#frozen-single-sequencer."
+        )
+        label, cost = ("WARNING", ", and will not prune later blocks") if prunes_blocks(settings) else ("NOTE", "")
         lines.append(
-            f"WARNING: {name}: [{DA_INCLUDED_BEHIND.id}] Its {describe_inclusion_lag(progress)}. A "
-            "single sequencer does not catch up, so it will neither prune nor finalize later blocks. To repair it "
-            f"first, add -e evnode_repair_da=true. See {DA_MANUAL}#frozen-included-height."
+            f"{label}: {name}: [{DA_INCLUDED_BEHIND.id}] Its {describe_inclusion_lag(progress)}, and frozen. A single "
+            f"sequencer does not catch up{cost}. {remedy}"
         )
     return {"lines": lines}
 

@@ -12,6 +12,8 @@ from .visible import visible
 
 # Set by the stdout callback. Ansible's workers inherit it by fork.
 on = False
+shows_health = False
+"""Whether the stdout callback ends a run with the health of the chain."""
 WIPE = "\x1b[K"
 
 

@@ -85,6 +85,7 @@ class Report(t.TypedDict):
     well: bool
     failures: Sequence[str]
     missing_protections: Sequence[MissingProtection]
+    next_steps: Sequence[str]
     handovers: Sequence[HandoverReport]
     members: Sequence[MemberReport]
     asked_last: bool
@@ -189,6 +190,7 @@ def report(
         "well": not has_failed,
         "failures": _failures(stages, checked),
         "missing_protections": closing.get("missing_protections") or [],
+        "next_steps": closing.get("next_steps") or [],
         "handovers": handovers,
         "members": _members(chain, asked_last),
         "asked_last": bool(asked_last),

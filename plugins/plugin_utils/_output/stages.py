@@ -39,6 +39,7 @@ class TaskData(t.TypedDict, total=False):
     about: str
     health: Mapping[str, object]
     producing: str
+    resumed: bool
     lines: Sequence[str]
     _ansible_verbose_always: bool
 
@@ -102,6 +103,8 @@ class Stages:
         """The health of the chain and its reasons. The last lines of the run show them, and no stage does."""
         self.health_summary = ""
         """Its first sentences, empty if the health could not be computed."""
+        self.resumed = False
+        """Whether this run has ended an outage."""
         self.tells_of_chain = False
         """Whether this is a run of the collection that has read a chain."""
 
@@ -131,6 +134,7 @@ class Stages:
             self.producing = str(result.data.get("producing") or self.producing)
             if result.data.get("about") == "summarize_run":
                 self.health = "\n".join(result.data.get("lines") or [])
+                self.resumed = bool(result.data.get("resumed"))
                 self.health_summary = str((result.data.get("health") or {}).get("summary", ""))
         if result.data.get("changed") and result.host not in stage.changed:
             stage.changed.append(result.host)

@@ -341,8 +341,8 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
             f"{profile['db_path']}.store to your backup jobs; see docs/operate/backup.md"
         )
         rows["DA layer"] = (
-            "the sync or a failover often freezes a member's DA-included height. Blocks are still published, but that "
-            "member stops pruning and finalizing them. status reports it; see docs/operate/data-availability.md"
+            "a failover can freeze a member's DA-included height. Blocks are still published, but that member stops "
+            "pruning them. status reports it; see docs/operate/data-availability.md"
         )
     return [[label, value] for label, value in rows.items() if value]
 

@@ -15,7 +15,7 @@ from .._findings.typed_command import typed_command
 from .._health.da_access import DA_ACCESS, MANUAL, access_problem, unchecked
 from .evidence import DA, Evidence
 
-_FROZEN = "would never advance, so it would neither prune nor finalize blocks"
+_FROZEN = "would never advance, so it could not prune blocks"
 
 DA_NETWORK_DIFFERS = declare_rule(
     "da-network-differs",
@@ -31,7 +31,7 @@ DA_START_HEIGHT = declare_rule(
     WARN,
     OK,
     why="A follower reads the DA layer from `da.start_height`, or else from `da_start_height` in the genesis, and "
-    "retries a height that it cannot get forever. Its DA-included height, on which pruning and finality depend, then "
+    "retries a height that it cannot get forever. Its DA-included height, on which pruning depends, then "
     "never advances. Celestia refuses height 0, and its nodes keep about seven days by default.",
     evidence="`header.GetByHeight` from each member.",
     remedy=f"set da.start_height as printed, or use a DA node that keeps all heights. See {MANUAL}#retention",
@@ -48,11 +48,11 @@ DA_START_LATE = declare_rule(
 DA_NO_WEBSOCKET = declare_rule(
     "da-no-websocket",
     WARN,
-    why="Followers subscribe to the DA node over WebSocket. ev-node's fallback, polling, cannot parse the responses "
-    "of a Celestia node.",
-    evidence="a WebSocket handshake from each member.",
+    why="A follower that does not poll its DA node subscribes to it over WebSocket. Before version 1.1.4, ev-node has "
+    "no working fallback.",
+    evidence="a WebSocket handshake from each member that will not poll.",
     message="The DA node at {found} refuses WebSocket connections. As a follower, this member's DA-included height "
-    f"{_FROZEN}",
+    "may never advance",
     remedy="allow WebSocket upgrades in the proxy in front of the DA node",
 )
 

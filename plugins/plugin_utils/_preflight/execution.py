@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 
 from ...module_utils._facts.client_unit import kind_of
 from ...module_utils._member.member import rewrite_for_member
-from ...module_utils._node.client_flags import REBUILD_BLOCK_FLAG
+from ...module_utils._node.client_flags import REBUILD_BLOCK_FLAG, UNWIND_FLAG
 from ...module_utils._node.flags import execution_client
 from ...module_utils._node.host_address import contains_address
 from ...module_utils._node.rpc import bare_hex
@@ -90,18 +90,26 @@ def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
 EXECUTION_ROLLBACK = declare_rule(
     "execution-rollback",
     WARN,
-    why="A leader executes a block before Raft commits it. If it loses the leadership in between, its client has to "
-    "build another block at that height. Without this flag reth may refuse, and the member cannot rejoin.",
+    why=f"ev-node at times sends its client an outdated head. Without `--{REBUILD_BLOCK_FLAG}`, reth 2.5 can answer "
+    "`Too deep reorg`, and reth 1.8 and 2.2 cannot replace a former leader's uncommitted block. With "
+    f"`--{UNWIND_FLAG}`, reth discards committed blocks, which can crash the node.",
     evidence="the command line of the sequencer's client, if it is reth and the run could install it on new members.",
-    message="The execution client runs without {expected}, so a former leader may be unable to rejoin",
-    remedy="add that flag to the client's unit on every host that has one, and restart the client",
+    message="The execution client runs without {expected}, so it can reject its node's fork choice",
+    remedy="add or remove that flag in the client's unit on every host that has one, and restart the client",
 )
 
 
 def _check_rollback(name: str, clients: Clients) -> Iterator[Finding]:
     kind = kind_of(clients.source["program"]) if clients.source else None
-    if kind and kind.word == "reth" and REBUILD_BLOCK_FLAG not in clients.flag_names:
-        yield EXECUTION_ROLLBACK(name, f"--{REBUILD_BLOCK_FLAG}", "no such flag")
+    if not kind or kind.word != "reth":
+        return
+    where = "the client's unit on every host that has one, and restart the client"
+    if REBUILD_BLOCK_FLAG not in clients.flag_names:
+        yield EXECUTION_ROLLBACK(name, f"--{REBUILD_BLOCK_FLAG}", "no such flag", f"add that flag to {where}")
+    if UNWIND_FLAG in clients.flag_names:
+        message = f"The execution client runs with --{UNWIND_FLAG}, so it can discard committed blocks"
+        remedy = f"remove that flag from {where}"
+        yield EXECUTION_ROLLBACK(name, "a client that keeps its blocks", f"--{UNWIND_FLAG}", remedy, message=message)
 
 
 EXECUTION_REFUSED = declare_rule(

@@ -66,6 +66,15 @@ SYSTEMD_TOO_OLD = declare_rule(
 )
 SYSTEMD = declare_rule("systemd", OK, why="The host's systemd is new enough.")
 PYTHON = declare_rule("python", OK, why="The host's Python is new enough.")
+PYTHON_INCOMPLETE = declare_rule(
+    "python-incomplete",
+    BLOCK,
+    why="The collection passes secrets to commands, and limits their output, through in-memory files. Portable Python "
+    "builds, such as conda's, can lack these interfaces.",
+    evidence="`os.memfd_create` and `fcntl.F_ADD_SEALS` in the interpreter that Ansible uses on the host.",
+    message="The Python that Ansible uses on this host was built without {found}",
+    remedy="set ansible_python_interpreter to the distribution's Python, usually /usr/bin/python3",
+)
 OTHER_ARCHITECTURE = declare_rule(
     "other-architecture",
     BLOCK,
@@ -121,7 +130,10 @@ def check_platform(evidence: Evidence) -> Iterator[Finding]:
             yield SYSTEMD_TOO_OLD(name, f"systemd {minimum} or newer", f"systemd {version}", remedy)
         else:
             yield SYSTEMD(name, f"systemd {minimum} or newer", f"systemd {version}")
-        yield PYTHON(name, "Python 3.9 or newer", str(host["python"]))
+        if missing := host.get("python_lacks"):
+            yield PYTHON_INCOMPLETE(name, "a Python with in-memory files", " and ".join(missing))
+        else:
+            yield PYTHON(name, "Python 3.9 or newer", str(host["python"]))
         if origin and origin["architecture"] and host["architecture"] != origin["architecture"]:
             yield OTHER_ARCHITECTURE(name, str(origin["architecture"]), str(host["architecture"]))
         if host.get("isolation_problem"):
@@ -184,9 +196,10 @@ AUTOMATIC_UPGRADES = declare_rule(
     "automatic-upgrades",
     WARN,
     why="An automatic upgrade may restart the node or reboot the host.",
-    evidence="active units of unattended-upgrades, dnf-automatic or transactional-update.",
+    evidence="an active `apt-daily-upgrade.timer` with unattended-upgrades installed, or an active timer of "
+    "dnf-automatic or transactional-update.",
     message="Automatic upgrades are enabled ({found}), and may restart the node or reboot the host",
-    remedy="stop these units until the migration is complete",
+    remedy="stop these timers with systemctl, and start them again when the migration is complete",
 )
 SELINUX = declare_rule(
     "selinux",

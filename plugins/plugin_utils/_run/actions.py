@@ -26,20 +26,23 @@ class Action(t.NamedTuple):
     """The defaults are the strictest, so that an omission cannot skip a check.
 
     ``needs_cluster``: refuse a single sequencer. ``needs_membership``: refuse an inventory that differs from the Raft
-    membership. ``unreachable`` and ``in_maintenance``: what applies if a member is in that state.
+    membership. ``unreachable`` and ``in_maintenance``: what applies if a member is in that state. ``during_halt``:
+    whether it may run while a member is halted.
     """
 
     needs_cluster: bool = True
     needs_membership: bool = True
     unreachable: Absence = Absence.REFUSED
     in_maintenance: Absence = Absence.REFUSED
+    during_halt: bool = False
 
 
 _WITHOUT_CLUSTER = Action(needs_cluster=False, needs_membership=False, in_maintenance=Absence.UNCHECKED)
 _IN_ANY_STATE = _WITHOUT_CLUSTER._replace(unreachable=Absence.UNCHECKED)
+_ALSO_HALTED = _IN_ANY_STATE._replace(during_halt=True)
 
 ACTIONS: Mapping[str, Action] = {
-    "status": _IN_ANY_STATE,
+    "status": _ALSO_HALTED,
     "adopt": _WITHOUT_CLUSTER,
     "backup": Action(needs_membership=False, unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
     "restore": _WITHOUT_CLUSTER,
@@ -51,7 +54,8 @@ ACTIONS: Mapping[str, Action] = {
     "rollback": _IN_ANY_STATE,
     "remove": _WITHOUT_CLUSTER,
     "maintenance": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.UNCHECKED),
-    "resume": _IN_ANY_STATE,
+    "halt": _ALSO_HALTED._replace(needs_cluster=True),
+    "resume": _ALSO_HALTED,
 }
 
 

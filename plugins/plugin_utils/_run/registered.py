@@ -25,6 +25,8 @@ class Result(enum.Enum):
     DRILL_DA_STATUS = "drill_da_status"
     DRILL_SUBMISSION = "drill_submission"
     LOCK_TAKEN = "lock_taken"
+    MAINTENANCE_SOFTWARE = "maintenance_software"
+    MAINTENANCE_STOPPED = "maintenance_stopped"
     NODE_CONFIG_CHECKED = "node_config_checked"
     NODE_CONFIG_PEER = "node_config_peer"
     NODE_CONFIG_REREAD = "node_config_reread"

@@ -81,7 +81,10 @@ def request(run: Run) -> Verbatim[dict[str, t.Any]]:
         and run.settings.get("evnode_monitoring_dir")
         and not run.settings.get("evnode_watch_port")
     ):
-        raise HaError("evnode_monitoring_dir needs the members' metrics. Set evnode_watch_port. Nothing was changed.")
+        raise HaError(
+            "evnode_monitoring_dir needs the members' metrics. Set evnode_watch_port, or remove evnode_monitoring_dir "
+            "to end the monitoring. Nothing was changed."
+        )
     _refuse_unit_names(run)
     tags = requested_tags & (_TAGS | {"all", "tagged"}) or ({"all"} if requested_tags & inherited else set())
     # The plan computes its figures from the measurements of preflight.
@@ -126,6 +129,7 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         ("restart", "evnode_repair_da"),
         ("rebuild", "evnode_rebuild"),
         ("maintenance", "evnode_maintenance"),
+        ("halt", "evnode_halt"),
     ):
         if not verbs and setting in given and run.settings.get(setting):
             raise HaError(
@@ -137,10 +141,13 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
             f"evnode_restart contains {unknown[0]!r}, which is not a member. Set it to all, or to some of {members}. "
             "Nothing was changed."
         )
-    if verbs in (["maintenance"], ["resume"]) and (member := run.settings.get("evnode_maintenance")) not in run.names:
+    member = run.settings.get("evnode_maintenance")
+    ends_halt = verbs == ["resume"] and not member and run.settings.get("evnode_halt")
+    if verbs in (["maintenance"], ["resume"]) and member not in run.names and not ends_halt:
+        other = " To end a halt of the chain, set -e evnode_halt=<chain ID> instead." if verbs == ["resume"] else ""
         raise HaError(
             f"evnode_maintenance must name one of {members}, but it is {member!r}. Set it with "
-            "-e evnode_maintenance=<member>. Nothing was changed."
+            f"-e evnode_maintenance=<member>.{other} Nothing was changed."
         )
     if verbs == ["rebuild"] and (member := run.settings.get("evnode_rebuild")) not in run.names:
         raise HaError(

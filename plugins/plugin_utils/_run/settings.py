@@ -25,7 +25,8 @@ from .specs import (
 )
 from .vault import Hider, named_by, plain, vaulted_texts
 
-_WATCH_PORT_FOR_PROXY = 9310
+_DEFAULT_WATCH_PORT = 9310
+_NEED_WATCH_PORT = ("evnode_client_proxy", "evnode_self_repair")
 
 
 class Settings:
@@ -45,8 +46,8 @@ class Settings:
         if configured is None and name in self._hostvars.of(host) and specs()[name]["type"] in ("int", "float", "bool"):
             raise SettingError(f"{name} is set but has no value. Give it one, or remove it to use the default.")
         value: t.Any = specs()[name].get("default") if configured is None else convert_setting(name, configured)
-        if name == "evnode_watch_port" and not value and self.get("evnode_client_proxy", host):
-            value = _WATCH_PORT_FOR_PROXY
+        if name == "evnode_watch_port" and not value and any(self.get(each, host) for each in _NEED_WATCH_PORT):
+            value = _DEFAULT_WATCH_PORT
         if name == "evnode_config_overrides":
             value = {**moved_overrides({name: plain(self.templated(name, host)) for name in MOVED}), **value}
             value = {str(key): override for key, override in value.items()}  # YAML allows numbers as keys

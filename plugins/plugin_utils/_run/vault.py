@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 from ansible.errors import AnsibleError
 from ansible.plugins.test.core import vault_encrypted
 
+from ...module_utils._node.da_polling import with_polling
 from ...module_utils._node.flags import HIDDEN
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]*")
@@ -89,6 +90,7 @@ class Hider:
         spellings: set[str] = set()
         for secret in secrets:
             spellings |= {secret, secret.strip(), json.dumps(secret)[1:-1], repr(secret)[1:-1]}
+            spellings.add(with_polling(secret.strip()))  # as a DA address is in a member's files
             with contextlib.suppress(ValueError):
                 parts = urlsplit(secret)
                 if parts.scheme and parts.netloc:

@@ -1,18 +1,29 @@
 ---
 - name: Install HAProxy
-  ansible.builtin.package:
-    name: haproxy
-    update_cache: true
-  environment:
-    NEEDRESTART_SUSPEND: "1" # it could restart the nodes on all members at once
-  timeout: 900
-  register: clients_package
-  ignore_errors: true # the next task prints the command to run by hand
+  ansible.builtin.include_tasks:
+    file: package.yml
   when: clients_checked.has_proxy and not clients_read.host.proxy.has_haproxy and not ansible_check_mode
 
-- name: Start the proxy and test its connections to all members
+- name: Create the proxy's key for the loopback ports
+  evnode.sequencer_ha.client_path:
+    state: proxy_keyed
+  any_errors_fatal: true
+  when: clients_checked.needs_keys
+
+- name: Read the digests of the keys
+  ansible.builtin.include_tasks:
+    file: read.yml
+  when: clients_checked.needs_keys
+
+- name: Start the proxy
   evnode.sequencer_ha.client_path:
     state: proxy_started
+  any_errors_fatal: true
+  when: clients_checked.has_proxy
+
+- name: Test the proxy's connections to all members
+  evnode.sequencer_ha.client_path:
+    state: proxy_tested
   any_errors_fatal: true
   when: clients_checked.has_proxy
 

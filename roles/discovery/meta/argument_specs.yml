@@ -43,6 +43,19 @@ argument_specs:
           C(da.start_height), C(da.submit_options), C(log.*) and C(instrumentation.*) may differ between members.
         type: dict
         default: {}
+      evnode_da_polling:
+        description: Whether members and joiners poll their DA node over HTTP, because a WebSocket subscription freezes
+          their DA-included height under traffic. It has no effect with forced inclusion, with a C(ws://) or C(wss://)
+          address, or before ev-node 1.1.4. An existing cluster starts to poll at its next C(restart).
+        type: bool
+        default: true
+      evnode_self_repair:
+        description: Whether a member whose DA-included height is frozen restarts its node, and a leader that is frozen
+          or cannot publish transfers leadership. Members take turns, and act only while all are in sync. A reth that
+          the collection manages also has an abandoned block removed. The setting has no
+          effect with forced inclusion. C(migrate) applies it without a restart.
+        type: bool
+        default: false
       evnode_environment:
         description: Environment variables for the node, in addition to those of the sequencer's unit. They may differ
           between members.
@@ -148,7 +161,8 @@ argument_specs:
         default: false
       evnode_proxy_ports:
         description: TCP ports that the client proxy intercepts. By default, those on which the node's application, or
-          the execution client's JSON-RPC, serves plain HTTP to other hosts.
+          the execution client's JSON-RPC, serves plain HTTP to other hosts. A port that listens on loopback only, behind
+          a front end such as nginx, has to be named here.
         type: list
         elements: int
         default: []
@@ -159,7 +173,8 @@ argument_specs:
         default: true
       evnode_watch_port:
         description: TCP port on which every member serves C(/leader) for load balancers, C(/metrics) for Prometheus and
-          C(/in-sync) for the other members. V(0) disables all three, or selects 9310 with C(evnode_client_proxy).
+          C(/in-sync) for the other members. V(0) disables all three, or selects 9310 with C(evnode_client_proxy) or
+          C(evnode_self_repair).
         type: int
         default: 0
       evnode_fail_on_degraded:
@@ -181,7 +196,7 @@ argument_specs:
         type: float
         default: 10
       evnode_program:
-        description: With C(restart) or C(restore), the node binary, as a path on the controller or a URL.
+        description: With C(restart), C(restore), or C(resume) after a halt, the node binary, as a path on the controller or a URL.
         type: str
         default: ""
       evnode_program_sha256:
@@ -213,6 +228,15 @@ argument_specs:
         description: The member that C(maintenance) stops, or that C(resume) starts again.
         type: str
         default: ""
+      evnode_halt:
+        description: The chain's ID. It confirms that C(halt) stops the whole chain, or that C(resume) starts it again.
+        type: str
+        default: ""
+      evnode_resume_destroyed:
+        description: With C(resume), confirms that the hosts of these unreachable members are wiped or destroyed.
+        type: list
+        elements: str
+        default: []
       evnode_rebuild:
         description: With C(rebuild), the inventory name of the member whose data is moved aside and synced again.
         type: str

@@ -15,6 +15,8 @@ evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s"
 evnode_environment: {} # environment variables for the node: {GOMEMLIMIT: 2GiB}
 evnode_application_flags: [] # per host: application flags to use instead of the sequencer's
 evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
+evnode_da_polling: true # members poll their DA node, because a subscription freezes their DA-included height
+evnode_self_repair: false # repair a frozen DA-included height, a leader that cannot publish, and a block that reth has abandoned
 evnode_wiped: "" # a member to replace, after its old host has been wiped or destroyed
 
 # --- Seeding ----------------------------------------------------------------------------------------------------------
@@ -55,6 +57,8 @@ evnode_reboot: false # reboot the hosts, one at a time
 evnode_restart: [] # members to restart even if nothing has changed, or all
 evnode_repair_da: false # with restart or rollback: repair a frozen DA-included height
 evnode_maintenance: "" # with maintenance and resume: the member to stop, or to start again
+evnode_halt: "" # with halt and resume: the chain's ID, as the confirmation
+evnode_resume_destroyed: [] # with resume: confirms that these members, which missed the halt, cannot start again
 evnode_rebuild: "" # with rebuild: the member whose data is moved aside and synced again
 evnode_leader: "" # with lead: the new leader
 evnode_successor: "" # replaces evnode_leader in AWX workflows, in which earlier jobs set that variable

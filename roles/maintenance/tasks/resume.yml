@@ -20,7 +20,7 @@
     members: "{{ evnode_in_maintenance | reject('eq', evnode_maintenance) | list }}"
 
 - name: Start the member
-  when: not ansible_check_mode and discovery_chain.state != 'single'
+  when: not ansible_check_mode and discovery_chain.state != 'single' and not hostvars[evnode_maintenance].discovery_self.halt | default(none)
   block:
     - name: Start the stopped members that are safe to start
       ansible.builtin.include_role:

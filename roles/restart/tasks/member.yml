@@ -7,24 +7,9 @@
   when: inventory_hostname == restart_member and restart_gate is not failed
   block:
     # The binary is copied to one member at a time, so that a broken one never reaches the others.
-    - name: Copy the new binary to the member
-      ansible.builtin.copy:
-        src: "{{ evnode_program }}"
-        dest: "{{ restart_copy }}"
-        owner: root
-        group: root
-        mode: "0700"
-      when: restart_upgrades and not restart_from_url
-    - name: Download the new binary on the member
-      ansible.builtin.get_url:
-        url: "{{ evnode_program }}"
-        checksum: "sha256:{{ restart_sha256 }}"
-        dest: "{{ restart_copy }}"
-        owner: root
-        group: root
-        mode: "0700"
-      timeout: 1800
-      when: restart_upgrades and restart_from_url
+    - name: Transfer the new binary
+      ansible.builtin.import_tasks:
+        file: transfer.yml
     - name: Check the ev-node version of the new binary
       evnode.sequencer_ha.member:
         state: binary_checked

@@ -1,29 +1,7 @@
 ---
-- name: Check that a URL comes with a checksum
-  ansible.builtin.assert:
-    that:
-      - not restart_from_url or evnode_program_sha256 is regex('^[0-9a-fA-F]{64}$')
-    fail_msg: >-
-      A URL in evnode_program needs a checksum. Set evnode_program_sha256 to the SHA-256 of {{ evnode_program }} (it is
-      now '{{ evnode_program_sha256 }}'). Nothing was changed.
-    quiet: true
-  run_once: true
-- name: Read the checksum of the new binary
-  ansible.builtin.stat:
-    path: "{{ evnode_program }}"
-    checksum_algorithm: sha256
-  register: restart_file
-  delegate_to: localhost
-  become: false
-  run_once: true
-  when: not restart_from_url
-- name: Check that the binary exists
-  ansible.builtin.assert:
-    that:
-      - restart_from_url or restart_file.stat.isreg | default(false)
-    fail_msg: "There is no file {{ evnode_program }} on the controller. Correct evnode_program. Nothing was changed."
-    quiet: true
-  run_once: true
+- name: Read the new binary
+  ansible.builtin.import_tasks:
+    file: checksum.yml
 - name: Check that the binary can be replaced on every member
   evnode.sequencer_ha.member:
     state: restart_checked

@@ -15,7 +15,6 @@ import socket
 import subprocess
 import sys
 import tempfile
-import time
 import typing as t
 from pathlib import Path
 
@@ -112,8 +111,8 @@ def target_dir(share: Share) -> Path:
 
 def test_reader_gets_the_store_and_then_its_changes(share: Share, target_dir: Path) -> None:
     assert share.copy(target_dir) > 1_000_000
-    served = time.time_ns()
     (share.store / "chain/000002.sst").write_text("two")
+    served = (share.store / "chain/000002.sst").stat().st_mtime_ns  # file times lag behind the system clock
     node = Node(share.store)
     checkpoint.make([share.directory._replace(unit="chain")], served, StopPolicy(60), run=node)
     node(["systemctl", "stop", "--", "chain.service"])

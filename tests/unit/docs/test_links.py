@@ -93,6 +93,9 @@ def test_commands_use_existing_playbooks_tags_and_settings() -> None:
     assert len(commands) > 8
     playbooks = {path.stem for path in (CHECKOUT / "playbooks").glob("*.yml")} | {"<playbook>"}
     for command in commands:
+        if in_a_clone := re.fullmatch(r"migrate\.yml -i inventory(?: --tags (\w+))? *", command):
+            assert command in TEXTS[CHECKOUT / "README.md"] and in_a_clone[1] in {None, *playbooks}, command
+            continue
         # Only the fully qualified name works both in a clone and with the installed collection.
         playbook = re.match(r"evnode\.sequencer_ha\.(\S+) -i inventory", command)
         assert playbook and playbook[1] in playbooks, command

@@ -77,5 +77,6 @@ def test_other_code_or_another_node_repeats_everything(run, tmp_path, monkeypatc
     for text in ("old", "new"):
         (tmp_path / "code.py").write_text(text)
         assert run("--extended") == (0, KNOWN)
-    monkeypatch.setenv("EVNODE_BINARY", "another")
-    assert run("--extended") == (0, KNOWN)
+    for variable in ("EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS"):
+        monkeypatch.setenv(variable, "another")
+        assert run("--extended") == (0, KNOWN)

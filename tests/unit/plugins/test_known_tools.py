@@ -26,7 +26,7 @@ ROOT = Path(__file__).parents[3]
 CHECKED_ELSEWHERE = {"docker", "podman", "aws", "gcloud"}
 SHELL_BUILTINS = {
     "case", "cd", "command", "done", "echo", "esac", "exit", "export", "false", "fi", "for", "printf", "read", "set",
-    "shift", "test", "then", "trap", "true", "umask", "exec", "while", "until", "do",
+    "shift", "test", "then", "trap", "true", "umask", "exec", "while", "until", "do", "if",
 }  # fmt: skip
 
 # Functions that put a binary of their own before the argument list: the node, its execution client, a container engine.

@@ -33,8 +33,8 @@ def test_example_inventory_shows_a_few_settings_with_their_defaults() -> None:
     texts = ["roles/evnode/defaults/main.yml", "inventory.example/group_vars/evnode_members.yml"]
     defaults, example = (ASSIGNMENT.findall((CHECKOUT / text).read_text(encoding="utf-8")) for text in texts)
     assert 1 < len(example) <= 10
-    # Off by default, so that an upgrade of the collection reroutes no client.
-    assert {name for _line, name in set(example) - set(defaults)} == {"evnode_client_proxy"}
+    # Off by default, so that an upgrade of the collection reroutes no client and restarts no node.
+    assert {name for _line, name in set(example) - set(defaults)} == {"evnode_client_proxy", "evnode_self_repair"}
 
 
 def test_defaults_are_the_documented_ones() -> None:
@@ -95,6 +95,8 @@ BY_AN_ACTION = {
     "da_info.service",
     "da_info.settings",
     "da_info.start_height",
+    "halt.name",
+    "halt.profile",
     "secret_files.store",
     "secret_files.unit",
     "secret_rotation.member",
@@ -110,6 +112,7 @@ BY_AN_ACTION = {
     "node_status_info.heights",
     "member.files",
     "member.run_key",
+    "member.self_repair",
     "member.name",
     "member.run",
     "member.environment",

@@ -119,6 +119,13 @@ func (s *Store) Raise(name string, number uint64) {
 	}
 }
 
+// Forget removes a counter.
+func (s *Store) Forget(name string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	delete(s.counters, name)
+}
+
 // Pending is a block in progress, and the keys of the queued transactions that it consumes.
 type Pending struct {
 	Block  *ledger.Block

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -43,24 +44,29 @@ func New(address, token, namespace string) *Client {
 // Submit publishes one blob.
 func (c *Client) Submit(ctx context.Context, data []byte) error {
 	blob := map[string]any{"namespace": c.namespace, "data": data, "share_version": 0}
-	return c.call(ctx, "blob.Submit", []any{blob}, struct{}{})
+	return c.call(ctx, nil, "blob.Submit", []any{blob}, struct{}{})
 }
 
 // Read fails if the node does not serve the blobs at a DA height.
 func (c *Client) Read(ctx context.Context, height uint64) error {
-	err := c.call(ctx, "blob.GetAll", height, [][]byte{c.namespace})
+	err := c.call(ctx, nil, "blob.GetAll", height, [][]byte{c.namespace})
 	if err != nil && strings.Contains(err.Error(), "blob: not found") {
 		return nil
 	}
 	return err
 }
 
-// Ping fails if the node is unreachable or rejects the token.
-func (c *Client) Ping(ctx context.Context) error {
-	return c.call(ctx, "header.LocalHead")
+// Head returns the latest DA height. It fails if the node is unreachable or rejects the token.
+func (c *Client) Head(ctx context.Context) (uint64, error) {
+	var head struct{ Header struct{ Height json.Number } }
+	if err := c.call(ctx, &head, "header.LocalHead"); err != nil {
+		return 0, err
+	}
+	height, _ := strconv.ParseUint(head.Header.Height.String(), 10, 64) // 0 for a node that is not Celestia
+	return height, nil
 }
 
-func (c *Client) call(ctx context.Context, method string, params ...any) error {
+func (c *Client) call(ctx context.Context, result any, method string, params ...any) error {
 	body, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": 1, "method": method, "params": append([]any{}, params...)})
 	if err != nil {
 		return err
@@ -81,7 +87,10 @@ func (c *Client) call(ctx context.Context, method string, params ...any) error {
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("http status %s", response.Status)
 	}
-	var answer struct{ Error *struct{ Message string } }
+	answer := struct {
+		Result any
+		Error  *struct{ Message string }
+	}{Result: result}
 	if err := json.NewDecoder(response.Body).Decode(&answer); err != nil {
 		return err
 	}

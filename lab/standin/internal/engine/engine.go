@@ -61,6 +61,8 @@ type Env struct {
 	Raft    *raftnode.Node // nil if Raft is off
 	Rules   ledger.Rules
 	Log     zerolog.Logger
+
+	includedBefore uint64 // only one role runs at a time
 }
 
 // state returns the state of the store, or the one before the first block.

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -135,21 +136,24 @@ func (f *follower) pending() *ledger.Block {
 	return f.received.Load()
 }
 
-// followIncluded takes the DA-included height from the peers, but only while this node could read it from the DA layer:
+// followIncluded takes the DA-included height from Raft and the peers, but only while this node could read it from the DA layer:
 // it needs access, and the start height until it has seen its first included block.
 func (f *follower) followIncluded(ctx context.Context) error {
 	store, client := f.env.Store, f.env.daClient()
+	if strings.Contains(f.env.Config.DA.Address, "@") {
+		f.log.Info().Msg("starting poll loop")
+	}
 	for {
 		var err error
-		if _, hasIncluded := store.Counter(chainstore.DAIncluded); hasIncluded {
-			err = client.Ping(ctx)
-		} else {
+		if _, hasIncluded := store.Counter(chainstore.DAIncluded); !hasIncluded {
 			err = client.Read(ctx, f.env.daStartHeight())
 		}
 		if err == nil {
+			submitted, _ := store.Counter(chainstore.LastSubmittedHeader)
 			_, included := f.env.Host.Best()
-			store.Raise(chainstore.DAIncluded, min(included, store.Height()))
-		} else if ctx.Err() == nil {
+			err = f.env.include(ctx, client, min(max(included, submitted), store.Height()))
+		}
+		if err != nil && ctx.Err() == nil {
 			f.log.Warn().Err(err).Msg("failed to read from the DA layer")
 		}
 		if !sleep(ctx, f.env.Config.DA.BlockTime) {

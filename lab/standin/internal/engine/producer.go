@@ -256,7 +256,7 @@ func (p *producer) submit(ctx context.Context) error {
 	for sleep(ctx, p.env.Config.DA.BlockTime) {
 		submitted, _ := store.Counter(chainstore.LastSubmittedHeader)
 		if !frozen {
-			store.Raise(chainstore.DAIncluded, submitted)
+			_ = p.env.include(ctx, client, submitted) // the submission logs a DA node that fails
 		}
 		height := store.Height()
 		if height <= submitted {

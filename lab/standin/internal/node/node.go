@@ -89,6 +89,7 @@ func Run(cfg *settings.Config, options Options) error {
 	}
 	n := &process{log: log, peerID: id}
 	n.env = &engine.Env{Config: cfg, Genesis: gen, Store: store, App: executor, Log: log}
+	n.env.Thaw()
 	if cfg.Node.Aggregator || cfg.Node.Promotable {
 		if err := n.openSigner(); err != nil {
 			return err

@@ -42,6 +42,7 @@ ARGUMENTS = [
 PROFILE = {
     "unit": "chain", "home": "/srv/n", "db_path": "/srv/n/data", "yaml_path": "/srv/n/config/evnode.yaml",
     "user": "chain", "group": "chain", "passphrase_file": "/etc/pass", "round_trip_ms": 60.0,
+    "binary_sha256": "ab",
     "signer": {"type": "file", "path": "/srv/n/config/signer.json"},
 }  # fmt: skip
 TYPES = {
@@ -153,6 +154,8 @@ class Cluster:
         self.settings: dict[str, dict[str, t.Any]] = {name: {} for name in self.hosts}
         self.registered: dict[str, dict[str, t.Any]] = {}
         self.shared: dict[str, t.Any] = {}
+        self.can_poll_da = False
+        self.tags: list[str] = []
 
     def set(self, **settings: t.Any) -> None:
         """Set variables in group_vars."""
@@ -165,8 +168,8 @@ class Cluster:
             name: {"discovery_self": {"config": host.read_config()}} for name, host in self.hosts.items()
         }
         self.registered[self.sequencer]["discovery_self"]["material"] = self.hosts[self.sequencer].material()
-        profile = {**PROFILE, "provisioned": self.hosts[self.sequencer].provisioned}
-        self.shared = {"discovery_chain": {"state": state, "sequencer": profile}}
+        profile = {**PROFILE, "provisioned": self.hosts[self.sequencer].provisioned, "can_poll_da": self.can_poll_da}
+        self.shared = {"discovery_chain": {"state": state, "sequencer": profile}, "ansible_run_tags": self.tags}
 
     def variables(self) -> dict[str, t.Any]:
         hostvars = {

@@ -95,3 +95,9 @@ def test_url_paths_and_secret_variables_are_masked(monkeypatch: pytest.MonkeyPat
     monkeypatch.setitem(PROFILE, "application_flags", ["--a", value])
     manifest, files, _result = finish(secrets=False)
     assert "SECRET" not in json.dumps([manifest, files]) and "--b=http://b:1/" in manifest["command_line"]
+
+
+def test_the_user_name_for_polling_is_not_masked_like_a_secret(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(FILES, "/etc/evnode-ha/chain/raft/evnode.yaml", "da: {address: 'http://evnode-poll@da:1'}")
+    _manifest, files, _result = finish(secrets=False)
+    assert "http://da:1" in files["config/evnode.yaml"]

@@ -146,8 +146,8 @@ def test_one_call_brings_the_unit_and_the_watch_service_up_to_date(tools: Path, 
         step("installed", node, tools, check=True, cluster=cluster, **options)["changes"]
         for options in ({}, {"watch_port": 0})
     )
-    added = [change.rpartition("/")[2][:12] for change in both if change not in unit_only]
-    assert added == ["evnode-watch"] * 2 + ["evnode-gone-"] * 2 + ["evnode-guard"] * 2
+    added = [change.rpartition("/")[2].split("-")[1] for change in both if change not in unit_only]
+    assert added == [kind for kind in ("watch", "gone", "guard", "repair", "da") for _file in range(2)]
 
 
 def test_mode_link_of_the_sequencer_is_removed_with_its_drop_in(

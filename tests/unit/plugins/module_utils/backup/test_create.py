@@ -5,12 +5,15 @@
 
 from __future__ import annotations
 
+import errno
 import getpass
 import grp
 import os
+import pwd
 import subprocess
 import typing as t
 from pathlib import Path
+from unittest import mock
 
 import pytest
 
@@ -96,3 +99,59 @@ def test_a_secret_in_a_store_stays_on_its_host(written: Path, tmp_path: Path, na
     (second / name).write_text("old secret")
     restore._copy_store(t.cast("t.Any", str(second)), store, 600)
     assert (data / name).read_text() == "secret"
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can copy as another account")
+def test_a_backup_needs_no_anonymous_files(public_dir: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Network shares lack O_TMPFILE, and the account cannot reach its target by a path."""
+    real_open, nobody = os.open, pwd.getpwnam("nobody")
+
+    def open_on_share(path: t.Any, flags: int, *arguments: t.Any, **options: t.Any) -> int:
+        if flags & os.O_TMPFILE == os.O_TMPFILE:
+            raise OSError(errno.EOPNOTSUPP, os.strerror(errno.EOPNOTSUPP))
+        return real_open(path, flags, *arguments, **options)
+
+    monkeypatch.setattr(os, "open", open_on_share)
+    (public_dir / "data").mkdir()
+    (public_dir / "data" / "1.sst").write_text("blocks")
+    (public_dir / "backup").mkdir(mode=0o700)
+    store = Directory("", str(public_dir / "data"), nobody.pw_name, grp.getgrgid(nobody.pw_gid).gr_name)
+    create.copy_store(store, t.cast("t.Any", str(public_dir / "backup" / "store")), 600, changed=False)
+    assert contents(public_dir / "backup" / "store") == {"1.sst": b"blocks"}
+
+
+def refuse(*_arguments: object) -> None:
+    raise PermissionError(errno.EPERM, os.strerror(errno.EPERM))
+
+
+@pytest.mark.parametrize(
+    ("function", "on_share"),
+    [("fchown", refuse), ("fchmod", lambda descriptor, _mode: os.chmod(descriptor, 0o755))],
+    ids=["root_squash", "fixed modes"],
+)
+def test_a_share_without_owners_or_modes_gets_no_data(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, function: str, on_share: t.Any
+) -> None:
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "1.sst").touch()
+    monkeypatch.setattr(os, function, on_share)
+    with pytest.raises(BackupError, match="a file system that keeps owners and modes"):
+        create.copy_store(store_at(tmp_path / "data"), t.cast("t.Any", str(tmp_path / "store")), 600, changed=False)
+    assert not contents(tmp_path / "store")
+
+
+def test_members_that_share_a_directory_write_to_different_places() -> None:
+    backups = [create.Backup({"unit": "chain", "peer_id": f"12D3KooW{n}"}, None, "/backups", "R", 1) for n in "ab"]
+    assert backups[0].partial != backups[1].partial
+
+
+@pytest.mark.parametrize("reports_blocks", [True, False])
+def test_a_restore_trusts_holes_only_if_the_share_reports_blocks(
+    written: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, reports_blocks: bool
+) -> None:
+    if not reports_blocks:
+        monkeypatch.setattr(disk, "allocated_bytes", lambda _path: 0)
+    with mock.patch.object(subprocess, "Popen", wraps=subprocess.Popen) as popen:
+        restore._copy_store(t.cast("t.Any", str(written / "store")), store_at(tmp_path / "restored"), 600)
+    assert contents(tmp_path / "restored") == contents(written / "store")
+    assert ("--sparse" in popen.call_args.args[0]) is reports_blocks

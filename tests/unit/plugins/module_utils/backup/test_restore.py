@@ -88,7 +88,7 @@ def header_blob(height: int, chain_id: str = "test") -> bytes:
 
 @pytest.mark.parametrize("blob", [b"", b"\xff" * 64, b"\x0a\x05\x10", b"\x08\x01", b"text", header_blob(9, "other")])
 def test_other_blobs_in_the_namespace_are_ignored(blob: bytes) -> None:
-    assert published.block_height(blob, "test") == 0
+    assert published.header_height(blob, "test") == 0
 
 
 @pytest.mark.parametrize("head", [{"header": {"height": "30"}}, {"header": {"height": 0}, "height": "30"}])

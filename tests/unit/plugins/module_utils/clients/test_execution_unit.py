@@ -12,6 +12,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import execution_unit
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import NOBODY
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import ADOPTED_CLIENT_MARK
 
 
 def test_an_environment_file_cannot_choose_the_peer_flags(tmp_path, monkeypatch):
@@ -28,7 +29,7 @@ def test_an_environment_file_cannot_choose_the_peer_flags(tmp_path, monkeypatch)
     monkeypatch.setattr(execution_unit.client_unit, "read_unit", lambda _unit: (raw, ""))
     monkeypatch.setattr(execution_unit.discovery, "rights_of", lambda _facts: account)
     member = SimpleNamespace(unit="chain", state_dir=str(tmp_path), unit_dir=str(tmp_path))
-    (tmp_path / "client.service").write_text(execution_unit.ADOPTED_CLIENT_MARK)
+    (tmp_path / "client.service").write_text(ADOPTED_CLIENT_MARK)
     path.write_text("GOGC=50\n")
     assert execution_unit.read_execution_unit(member, "client").is_managed
     path.write_text('EVNODE_PEER_FLAGS="--datadir /etc"\n')

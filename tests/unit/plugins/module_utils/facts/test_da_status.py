@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import daemon as da_monitor
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import access as da_monitor
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import da
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.da_config import read_da_settings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_progress import read_progress

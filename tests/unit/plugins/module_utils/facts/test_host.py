@@ -101,9 +101,19 @@ def test_selinux(tmp_path):
         assert _host.is_selinux_enforcing(str(tmp_path / "enforce")) is enforcing
 
 
-def test_automatic_upgrade_units(commands):
+def test_automatic_upgrade_timers(commands, tmp_path, monkeypatch):
+    monkeypatch.setattr(_host.tools, "SEARCH_PATH", str(tmp_path))
     commands.answer(["systemctl", "is-active"], "active\ninactive\ninactive\nactive\ninactive\n", rc=3)
-    assert _host.find_auto_upgrades(commands) == ["unattended-upgrades.service", "dnf5-automatic.timer"]
+    assert _host.find_auto_upgrades(commands) == ["dnf5-automatic.timer"]
+    (tmp_path / "unattended-upgrade").touch(0o755)
+    assert _host.find_auto_upgrades(commands) == ["apt-daily-upgrade.timer", "dnf5-automatic.timer"]
+
+
+def test_a_python_without_in_memory_files(monkeypatch):
+    monkeypatch.setattr(os, "memfd_create", print, raising=False)
+    assert "os.memfd_create" not in _host.find_missing_python_features()
+    monkeypatch.delattr(os, "memfd_create")
+    assert "os.memfd_create" in _host.find_missing_python_features()
 
 
 def test_systemd_version(commands):

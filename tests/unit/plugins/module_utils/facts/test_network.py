@@ -129,8 +129,8 @@ def test_listening_waits_until_the_ports_are_open(commands, fake_clock):
 
 
 def test_a_listener_that_exits_is_reported_and_removed(commands, fake_clock):
-    states = iter(["inactive", "failed", "failed"])
-    commands.answer_with(["systemctl", "show"], lambda _argv: Result(0, f"ActiveState={next(states)}\n", ""))
+    states = iter(["inactive"])
+    commands.answer_with(["systemctl", "show"], lambda _argv: Result(0, f"ActiveState={next(states, 'failed')}\n", ""))
     commands.answer(["systemctl", "reset-failed"])
     commands.answer(["systemd-run"])
     commands.answer(["journalctl"], "OSError: [Errno 98] Address already in use\n")

@@ -151,8 +151,11 @@ def test_the_drop_in_resets_the_command_and_takes_it_from_the_mode(sequencer: Tr
     base = "[Service]\nExecStart=/opt/chain/bin/node start --old\nTimeoutStopSec=10\nRestart=no\n"
     merged = base + read_unit(plan)
     assert outcome.reload is True
-    assert values_of(merged, "ExecStart") == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
-    assert values_of(merged, "EnvironmentFile")[-1:] == [f"{plan.config_dir}/chain/current/args.env"]
+    assert values_of(merged, "ExecStart") == ["/opt/chain/bin/node $EVNODE_HA_ARGS $EVNODE_HA_DA_ARGS"]
+    assert values_of(merged, "EnvironmentFile")[-2:] == [
+        f"{plan.config_dir}/chain/current/args.env",
+        f"-{plan.config_dir}/chain/current/da-start.env",
+    ]
     assert values_of(merged, "TimeoutStopSec")[-1:] == ["30"]
     assert values_of(merged, "Restart")[-1:] == ["always"]
     assert values_of(merged, "ConditionPathExists") == [
@@ -192,7 +195,8 @@ StartLimitBurst=50
 [Service]
 ExecStart=
 {delay}EnvironmentFile={etc}/chain/current/args.env
-ExecStart=/opt/chain/bin/node $EVNODE_HA_ARGS
+EnvironmentFile=-{etc}/chain/current/da-start.env
+ExecStart=/opt/chain/bin/node $EVNODE_HA_ARGS $EVNODE_HA_DA_ARGS
 Restart=on-failure
 RestartSec=2
 KillSignal=SIGTERM
@@ -309,7 +313,7 @@ def test_a_joiner_cannot_start_before_a_mode_is_chosen(tree: Tree) -> None:
         f"!{tree.root}/state/chain/.copying",
     ]
     assert values_of(settings, "After") == ["network-online.target el.service"]
-    assert values_of(settings, "ExecStart")[-1:] == ["/opt/chain/bin/node $EVNODE_HA_ARGS"]
+    assert values_of(settings, "ExecStart")[-1:] == ["/opt/chain/bin/node $EVNODE_HA_ARGS $EVNODE_HA_DA_ARGS"]
     assert values_of(settings, "LimitNOFILE")[-1:] == ["65536"]
     # A file is optional here only if it is optional on the sequencer.
     assert values_of(settings, "EnvironmentFile")[1:3] == ["-/etc/default/chain", "/etc/more"]

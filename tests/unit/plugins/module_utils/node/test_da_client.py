@@ -29,7 +29,8 @@ def celestia() -> Iterator[FakeCelestia]:
 def test_a_write_token_and_funds_pass_without_a_blob_being_sent(celestia: FakeCelestia, form: str) -> None:
     access = probe(DaSettings(form.format(celestia.address), TOKEN), start_height=50)
     assert (access["result"], access["node"], access["network"]) == ("ok", celestia.address, "mocha-4")
-    assert (access["balance"], access["start_served"], access["websocket"]) == (5_000_000, True, True)
+    assert (access["balance"], access["start_served"]) == (5_000_000, True)
+    assert access.get("websocket") is (None if "@" in form else True), "with a user name, the node polls"
     assert [params for method, params in celestia.calls if method == "blob.Submit"] == [[[], {}]]
 
 

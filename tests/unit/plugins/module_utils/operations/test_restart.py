@@ -9,9 +9,10 @@ import time
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state, pause
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state, pause, seal
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client, Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_snapshots import Proof
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart as restart_module
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.restart import RestartError
@@ -414,3 +415,15 @@ def test_client_ports_that_a_handover_has_closed_are_reopened(restart, leader):
     host = started(100)
     assert not restart(Node([10, 11], leader=leader), host, intake_ports=[9090]).changed
     assert set(host.order) == {"nft"}
+
+
+@pytest.mark.parametrize(
+    ("heights", "min_s", "max_s"),
+    [([9997, 9998, 9999], 0, 1), (range(0, 10001, 100), 190, 200), ([1, 2, 3], 30, 35), (range(9000), 600, 605)],
+    ids=["in sync", "catches up", "stands still", "too slow"],
+)
+def test_a_member_that_was_away_gets_time_for_its_backlog(restart, fake_clock, monkeypatch, heights, min_s, max_s):
+    monkeypatch.setattr(seal, "highest_block", lambda *_arguments: Proof(10000, None))
+    began = fake_clock.monotonic()
+    assert restart(Node(heights), outdated_host()).changed
+    assert min_s <= fake_clock.monotonic() - began <= max_s

@@ -6,14 +6,11 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import (
-    election,
-    restart,
-    transfer_leadership,
-)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart, transfer_leadership
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import journal, tools
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 

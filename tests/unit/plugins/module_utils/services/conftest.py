@@ -13,6 +13,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services impo
     da_monitor_service,
     guard_service,
     install,
+    needrestart,
     watch_service,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.packed import pack
@@ -24,6 +25,7 @@ _pack_once = functools.lru_cache(pack)
 @pytest.fixture
 def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeHost:
     monkeypatch.setattr(install, "LIBRARY_DIR", str(tmp_path))
+    monkeypatch.setattr(needrestart, "DIRECTORY", str(tmp_path / "no-needrestart"))
     monkeypatch.setattr(watch_service, "create_account", lambda *_arguments, check: {})
     for module in (da_monitor_service, guard_service, watch_service):
         monkeypatch.setattr(module, "pack", _pack_once)

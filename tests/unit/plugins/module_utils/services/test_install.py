@@ -32,7 +32,8 @@ def test_check_mode_predicts_the_changes_and_a_second_run_has_none(host: FakeHos
     predicted = host.install(check=True)
     assert (host.commands, list(host.directory.iterdir())) == ([], [])
     assert host.install() == predicted
-    assert host.enabled == host.running.keys() == {GUARD, WATCH, "evnode-gone-chain.path"}
+    others = {"evnode-gone-chain.path", "evnode-da-chain.service", "evnode-repair-chain.path"}
+    assert host.enabled == host.running.keys() == {GUARD, WATCH, *others}
     host.commands.clear()
     assert host.install() == [] == host.commands
 
@@ -118,6 +119,6 @@ def test_a_masked_service_stays_masked(host: FakeHost) -> None:
 def test_all_services_are_removed_together(host: FakeHost) -> None:
     host.install()
     predicted = member_services.remove(host.member, check=True, run=host)
-    assert len(predicted) == 6 == len(list(host.directory.iterdir()))
+    assert len(predicted) == 10 == len(list(host.directory.iterdir()))
     assert member_services.remove(host.member, check=False, run=host) == predicted
     assert not list(host.directory.iterdir()) and not host.running

@@ -109,7 +109,7 @@ class Pair:
         self.target = Directory("chain", str(self.here), USER, GROUP, ["nodes"])
         self.run = commands
         self.stopped(True)
-        self._served = time.time_ns()
+        self.served_now()
 
         def connect(_source: Source, _address: str, _key: str, command: str) -> list[str]:
             return ["env", f"SSH_ORIGINAL_COMMAND={command}", "sh", "-c", transfer.render_send_script(self.source)]
@@ -131,6 +131,7 @@ class Pair:
         """Exclude earlier writes from the changes. Timestamps have a resolution of a few milliseconds."""
         time.sleep(0.02)
         self._served = time.time_ns()
+        time.sleep(0.02)
 
     def copy_checkpoint(self, node: Node | None = None, limit: int = 60) -> int:
         """Copy the changed files, with one stop of the node."""

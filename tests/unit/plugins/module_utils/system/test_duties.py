@@ -10,7 +10,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import daemon as da_monitor
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import service as da_monitor
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import protections
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import duties
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.daemon import Watchdog
@@ -70,12 +70,12 @@ def test_a_damaged_report_is_an_error(guard, tmp_path, content):
 def test_the_da_monitor_continues_and_does_not_quote_an_unknown_error(guard, monkeypatch, caplog):
     read = mock.Mock(side_effect=[ValueError("Bearer s3cret"), KeyboardInterrupt])
     monkeypatch.setattr(guard, "start", int)
-    replaced = {"read_proxy_variables": read, "Watchdog": lambda _s: guard, "start_logging": str, "POLL_INTERVAL_S": 0}
+    replaced = {"read_proxy_variables": read, "Watchdog": lambda _s: guard, "start_logging": str}
     with mock.patch.multiple(da_monitor, **replaced), pytest.raises(KeyboardInterrupt):
         da_monitor.main(["chain"])
     guard.errors.publish()
     assert duties.read_failed_duties("guard", "chain") == {"DA probe": "ValueError"}
-    assert "in probe" in caplog.text and "s3cret" not in caplog.text
+    assert "in poll" in caplog.text and "s3cret" not in caplog.text
 
 
 def test_a_route_that_fails_responds_with_an_error(guard, monkeypatch, caplog):

@@ -168,6 +168,7 @@ def test_launch_stops_the_unit_left_by_a_killed_run(commands):
 )
 def test_error_summary_from_the_journal(commands, log, words):
     commands.answer(["journalctl"], log)
+    commands.answer(["systemctl", "show"])
     assert systemd.log_summary("p.service", run=commands) == words
 
 

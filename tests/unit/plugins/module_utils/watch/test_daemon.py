@@ -115,12 +115,19 @@ def test_a_node_that_does_not_respond_is_not_in_sync(get, serve, tmp_path, monke
 def test_metrics_include_the_raft_state(make_config, get):
     status, text = get(make_config("raft"), "/metrics")
     values = dict(line.rsplit(" ", 1) for line in text.splitlines() if not line.startswith("#"))
-    (chain,) = {name.partition("{")[2] for name in values if "checkpoint" not in name and "service" not in name}
+    (chain,) = {name.partition("{")[2] for name in values if not re.search("checkpoint|service|maintenance", name)}
     assert status == 200
     assert values[f"evnode_ha_leader{{{chain}"] == "1"
     assert (values[f"evnode_ha_raft_term{{{chain}"], values[f"evnode_ha_raft_index{{{chain}"]) == ("3", "70")
     assert int(values[f"evnode_ha_height{{{chain}"]) > 0
     assert {name.partition("{")[0].removeprefix("evnode_ha_") for name in values} <= metrics.HELP.keys()
+
+
+def test_maintenance_is_one_series_whether_or_not_the_node_responds(make_config, tmp_path, monkeypatch):
+    monkeypatch.setattr(metrics, "is_kept_stopped", lambda _unit: (tmp_path / "drop-in").exists())
+    assert "\nevnode_ha_maintenance 0\n" in metrics.render_metrics(make_config("raft"))
+    (tmp_path / "drop-in").touch()
+    assert "\nevnode_ha_maintenance 1\n" in metrics.render_metrics(WatchConfig("", 0, "127.0.0.1:1", "127.0.0.1:1"))
 
 
 def test_forked_members_report_different_checkpoints(make_config, monkeypatch):
@@ -200,7 +207,7 @@ def test_versions_and_the_raft_log_check_are_metrics(make_config, tmp_path, monk
 def test_a_node_that_is_down_is_reported_as_down():
     text = metrics.render_metrics(WatchConfig("", 0, "127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1"))
     samples = {line for line in text.splitlines() if not line.startswith(("#", "evnode_ha_service_info"))}
-    assert samples == {"evnode_ha_up 0", "evnode_ha_leader 0", "evnode_ha_client_up 0"}
+    assert samples == {"evnode_ha_up 0", "evnode_ha_leader 0", "evnode_ha_client_up 0", "evnode_ha_maintenance 0"}
 
 
 def test_the_name_of_a_chain_stays_a_label(recorded_node):

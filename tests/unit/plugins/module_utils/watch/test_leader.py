@@ -15,6 +15,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
     CLEARED_TERM,
     publish_height,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftProbeError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import leader
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 
@@ -22,6 +24,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config 
 @pytest.fixture
 def node(monkeypatch, tmp_path):
     node = SimpleNamespace(term=3, block_ns=0, state=dict, raft_node=lambda: {"is_leader": True})
+    node.node_id, node.has_no_leader = "a", False
+    monkeypatch.setattr(leader, "has_no_leader", lambda *_arguments, **_timeout: node.has_no_leader)
     node.block = lambda _height: {"time_ns": node.block_ns}
     for name in ("NodeClient", "query_member"):
         monkeypatch.setattr(leader, name, lambda *_address, **_timeout: node)
@@ -58,3 +62,60 @@ def test_a_node_without_raft_is_not_asked_for_its_role(node, tmp_path, mode, is_
 def test_a_follower_that_has_lost_its_mode_link_is_no_single_sequencer(node, tmp_path):
     node.raft_node = lambda: {"is_leader": False}
     assert not route(tmp_path, "", raft_logs={"cluster": 1}).accepts_clients()
+
+
+def fail(error):
+    def call(*_arguments, **_options):
+        raise error
+
+    return call
+
+
+@pytest.fixture
+def slow_leader(node, tmp_path):
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}).accepts_clients
+    assert accepts()
+    node.raft_node = fail(RpcError("timeout", "slow"))
+    assert accepts() and accepts()
+    return accepts
+
+
+@pytest.mark.parametrize(
+    "change", [{"term": 4}, {"has_no_leader": True}, {"raft_node": fail(RpcError("refused", "closed"))}]
+)
+def test_a_slow_leader_keeps_its_clients_only_while_it_leads(node, slow_leader, change):
+    before = dict(vars(node))
+    vars(node).update(change)
+    assert not slow_leader()
+    vars(node).update(before)
+    assert not slow_leader(), "only an answer of the node brings them back"
+
+
+def test_a_slow_leader_keeps_its_clients_for_a_bounded_time(slow_leader, monkeypatch):
+    monkeypatch.setattr(leader, "SLOW_RPC_GRACE_S", 0)
+    assert not slow_leader()
+
+
+def test_a_frozen_leader_loses_its_clients(slow_leader, monkeypatch):
+    monkeypatch.setattr(leader, "query_member", fail(RaftProbeError("silent")))
+    assert not slow_leader()
+
+
+def test_a_slow_single_sequencer_keeps_its_clients_until_the_cutover(node, tmp_path):
+    accepts = route(tmp_path, "single").accepts_clients
+    assert accepts()
+    node.state = node.raft_node = fail(RpcError("timeout", "slow"))
+    assert accepts()
+    (tmp_path / "current").unlink()
+    (tmp_path / "current").symlink_to("raft")
+    assert not accepts()
+
+
+def test_a_new_cluster_is_served_before_the_service_knows_its_raft_port(node, tmp_path, monkeypatch):
+    monkeypatch.setattr(leader, "query_member", fail(RaftProbeError("closed")))
+    monkeypatch.setattr(leader, "guard_directory", lambda _unit: str(tmp_path / "removed"))
+    accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}).accepts_clients
+    assert accepts() and accepts()
+    node.raft_node = fail(RpcError("timeout", "slow"))
+    assert not accepts()

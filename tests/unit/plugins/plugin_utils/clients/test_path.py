@@ -22,7 +22,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run impor
 from tests.unit.plugins.typed_facts import complete, complete_variables
 
 NAMES = ["a", "b", "c"]
-OPEN, LOCAL = {"port": 8545}, {"port": 8545, "problem": "it listens on loopback only"}
+OPEN, LOCAL = {"port": 8545}, {"port": 8545, "is_loopback": True}
 
 
 def make_run(hosts=(), state="single", **variables):
@@ -36,7 +36,7 @@ def make_run(hosts=(), state="single", **variables):
 
 
 def with_proxy(*hosts, **variables):
-    hosts = [{"proxy": host} for host in hosts]
+    hosts = [{"proxy": {"relay": {"port": 9311}, "local": {"can_route": True}, **host}} for host in hosts]
     return make_run(hosts, evnode_client_proxy=True, evnode_execution_peering=False, **variables)
 
 
@@ -49,6 +49,11 @@ def test_other_ports_are_refused(port):
     assert results(with_proxy({"ports": [OPEN]}, evnode_proxy_ports=[8545, port])) == [("proxy-port-refused", "block")]
 
 
+def test_a_plan_without_preflight_does_not_deny_the_proxy():
+    assert describe_routing(with_proxy(), ()).startswith("Unknown, because preflight")
+    assert "Clients must follow the leader" in describe_routing(make_run(evnode_execution_peering=False), ())
+
+
 def test_without_a_port_the_run_warns_but_never_drops_a_working_proxy():
     run = with_proxy({"ports": [OPEN]}, {"ports": [LOCAL]})
     assert plan_proxy(run).spec is None and results(run) == [("proxy-no-port", "warn")]
@@ -56,6 +61,38 @@ def test_without_a_port_the_run_warns_but_never_drops_a_working_proxy():
     working = {"ports": [OPEN], "intercepted": [8545]}
     assert results(with_proxy(working, {"ports": [LOCAL]})) == [("proxy-port-refused", "block")]
     assert plan_proxy(with_proxy({**working, "ports": None})).spec["ports"] == [8545]
+
+
+def test_a_loopback_port_is_intercepted_only_if_the_inventory_names_it():
+    hosts = [{"ports": [LOCAL, {"port": 8546}]}] * 2
+    unnamed = with_proxy(*hosts)
+    assert plan_proxy(unnamed).spec["ports"] == [8546] and results(unnamed) == [("proxy-port-not-named", "warn")]
+    assert "evnode_proxy_ports: [8545, 8546]" in describe_routing(unnamed, ())
+    assert results(with_proxy({"ports": [LOCAL]})) == [("proxy-port-not-named", "warn")]
+    assert results(with_proxy({"ports": [LOCAL], "intercepted": [8545]})) == [("proxy-port-not-named", "block")]
+    assert results(with_proxy(*hosts, evnode_proxy_ports=[8546])) == []
+    named = with_proxy(*hosts, evnode_proxy_ports=[8545])
+    assert list(plan_proxy(named).spec["relays"]) == ["a", "b"] and results(named) == []
+    assert "on TCP port 9311, with a key but unencrypted" in describe_routing(named, ())
+    stopped = with_proxy({"ports": None, "intercepted": [8545], "relayed": [8545]}, evnode_proxy_ports=[8545])
+    assert plan_proxy(stopped).relayed == [8545]
+
+
+@pytest.mark.parametrize("named", [[], [8545]])
+def test_peered_clients_need_no_proxy_for_a_loopback_port(named):
+    host = {"proxy": {"ports": [LOCAL]}, "peer": {"is_managed": True, "enode": "enode://id"}}
+    run = make_run([host] * 3, evnode_client_proxy=True, evnode_proxy_ports=named)
+    assert plan_proxy(run).spec is None and results(run) == []
+
+
+def test_ways_that_cannot_be_routed_are_reported_before_anything_is_intercepted():
+    behind_sidecar = {"local": {"can_route": False, "exempt": "All programs"}}
+    assert results(with_proxy({"ports": [OPEN], **behind_sidecar})) == [("proxy-bypassed", "warn")]
+    named = with_proxy({"ports": [LOCAL], **behind_sidecar}, evnode_proxy_ports=[8545])
+    assert ("proxy-port-refused", "block") in results(named)
+    run = with_proxy({"ports": [OPEN], "has_old_haproxy": True, "missing_nftables_line": 'include "x"'})
+    assert results(run) == [("proxy-old-haproxy", "warn"), ("proxy-reload-gap", "warn")]
+    assert plan_proxy(run).findings[-1].remedy.endswith('include "x"')
 
 
 def test_an_unfit_host_and_a_filtered_port_block():
@@ -80,12 +117,32 @@ def test_an_unreadable_member_keeps_its_enode_and_a_removed_one_does_not():
     assert results(run) == [("execution-not-peered", "warn")]
 
 
-def reasons(clients, stopped=""):
+def findings(clients, stopped="", **variables):
+    """As in the playbook status, which runs no discovery."""
+    node = {"mode": "raft", "profile": {"ports": {"rpc": 7331}}}
     statuses = {
-        name: complete(Status, {"mode": "raft", "height": None if name == stopped else 9, "clients": each})
+        name: complete(Status, {**node, "height": None if name == stopped else 9, "clients": each})
         for name, each in zip(NAMES, clients, strict=True)
     }
-    return [(each.id, each.member) for each in client_reasons(make_run(state="cluster"), statuses, "a")]
+    run = Run({"groups": {"evnode_members": NAMES}, "hostvars": dict.fromkeys(NAMES, variables)})
+    return list(client_reasons(run, statuses, "a"))
+
+
+def reasons(clients, stopped=""):
+    return [(each.id, each.member) for each in findings(clients, stopped)]
+
+
+def test_a_loopback_port_whose_clients_reach_a_follower_degrades_the_cluster():
+    clients = [{"loopback_ports": [6060, 7331, 8545]}] * 3
+    (unnamed,) = findings(clients, evnode_client_proxy=True)
+    assert (unnamed.id, unnamed.severity) == ("client-port-not-routed", "degraded")
+    assert "'evnode_proxy_ports: [8545]'" in unnamed.remedy
+    assert [each.severity for each in findings(clients, evnode_client_proxy=True, evnode_proxy_ports=[1])] == ["notice"]
+    assert findings(clients) == []
+    peered = [{**each, "peers": {"connected": NAMES}} for each in clients]
+    assert findings(peered, evnode_client_proxy=True) == []
+    routes = {"ports": [8545], "leaders": ["a"], "unreached": {name: [] for name in NAMES}}
+    assert findings([{**each, "proxy": routes} for each in clients], evnode_client_proxy=True) == []
 
 
 def test_one_cause_gives_one_finding():
@@ -93,6 +150,8 @@ def test_one_cause_gives_one_finding():
     assert reasons([blocked] * 3) == [("client-proxy", "c")]
     assert reasons([blocked] * 3, stopped="c") == []
     assert reasons([blocked, {}, blocked], stopped="c") == [("client-proxy", "b")]
+    for fault in ({"error": "it is stopped"}, {"moved": [8545]}):
+        assert reasons([blocked, blocked, {"proxy": {**blocked["proxy"], **fault}}]) == [("client-proxy", "c")]
     assert reasons([{"peers": {"connected": names}} for names in (["c"], [], [])]) == [("execution-peers", "b")]
     assert reasons([{"peers": {"connected": names}} for names in (["c"], ["a", "c"], [])]) == []
 

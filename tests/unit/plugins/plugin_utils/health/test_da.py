@@ -49,3 +49,10 @@ def test_without_block_times_the_limit_follows_the_block_time() -> None:
     for pending, expected in ((6000, []), (6001, [("da-not-publishing", "node-1")])):
         da = {**STALLED, "height": 100 + pending, "submit_lag_s": None}
         assert findings(closing(cluster(da=da), settings=settings)) == expected
+
+
+def test_a_frozen_height_degrades_only_a_member_that_prunes_blocks() -> None:
+    members = {**cluster(da=CAN_PUBLISH), "node-3": member("node-3", da={**CAN_PUBLISH, "include_lag_s": 500.0})}
+    for mode, state in (("disabled", "healthy"), ("metadata", "healthy"), ("all", "degraded")):
+        result = closing(members, settings={"evnode_config_overrides": {"pruning.pruning_mode": mode}})
+        assert (result["health"]["state"], findings(result)) == (state, [("da-included-behind", "node-3")])

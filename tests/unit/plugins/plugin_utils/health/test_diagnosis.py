@@ -35,6 +35,11 @@ IN_MAINTENANCE = {"is_on": True, "members": ["node-3"]}
             "execution-replaying",
             "at 9 of 520",
         ),
+        (
+            stopped("node-3", crashes=4, execution={"height": 9}, is_head_rejected=True),
+            "abandoned-block",
+            "-e evnode_restart=node-3",
+        ),
         (stopped("node-3", maintenance=IN_MAINTENANCE), "maintenance", "-e evnode_maintenance=node-3"),
         ({"failed": True, "msg": "Missing sudo password"}, "no-sudo", "known to be in sync"),
     ],
@@ -79,3 +84,15 @@ def test_leader_changes_ignore_restarts_of_the_watch_service_and_old_causes():
         "  1970-01-01 00:05:00 UTC  b  (a: Planned)",
         "  1970-01-01 00:01:00 UTC  a  (First recorded leader)",
     ]
+
+
+@pytest.mark.parametrize(
+    ("cause", "reason"),
+    [
+        ({"crashes": 4}, "crash-loop"),
+        ({"height": 8, "age_s": 500, "execution": {"height": 9}, "is_head_rejected": True}, "abandoned-block"),
+    ],
+)
+def test_a_node_that_crashes_while_it_is_read_has_one_finding(cause, reason) -> None:
+    third = member("node-3", reasons={"da": "refused"}, profile={"restart": "the unit is activating"}, **cause)
+    assert findings(closing({**cluster(), "node-3": third})) == [(reason, "node-3")]

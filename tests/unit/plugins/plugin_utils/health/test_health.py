@@ -87,7 +87,7 @@ def test_an_unreachable_member_degrades_the_cluster_and_leads_to_its_replacement
     assert result["lines"][0] == "WARNING: node-3 could not be queried: No route to host."
     assert "members.md#replace-a-lost-host" in result["lines"][1]
     assert result["lines"][2].startswith("Health: degraded.")
-    assert result["lines"][2].endswith("2 of 3 members are in sync, and no further failure is tolerated.")
+    assert result["lines"][2].endswith("in sync, and no further failure is tolerated. Reason: unreachable (node-3).")
     assert result["failure"] == ""
     strict = {"evnode_fail_on_degraded": True}
     assert "evnode_fail_on_degraded" in closing(results, settings=strict)["failure"]
@@ -137,6 +137,26 @@ def test_a_member_that_could_not_take_over_has_one_reason(third: Result, expecte
 def test_a_broken_member_comes_with_the_command_that_rebuilds_it(facts: Result, text: str) -> None:
     lines = closing({**cluster(), "node-3": stopped("node-3", **facts)})["lines"]
     assert text in lines[0] and f"{typed_command('rebuild')} -e evnode_rebuild=node-3 " in lines[1]
+
+
+@pytest.mark.parametrize("client", [{"execution": {"height": 520}}, {"reasons": {"execution": "refused"}}])
+def test_a_member_of_an_evm_chain_is_rebuilt_by_a_copy(client: Result) -> None:
+    third = stopped("node-3", **client)
+    third["status"]["reasons"] = {**third["status"]["reasons"], "start": "its data differs"}
+    assert "-e evnode_rebuild=node-3 -e evnode_seed=copy " in closing({**cluster(), "node-3": third})["lines"][1]
+
+
+@pytest.mark.parametrize(
+    ("tag", "remedy"),
+    [
+        ("status", f"To finish it, run {typed_command('rebuild')} -e evnode_rebuild=node-3"),
+        ("rebuild", "Fix the error above and run the same command again."),
+    ],
+)
+def test_a_failed_rebuild_has_one_remedy(tag: str, remedy: str) -> None:
+    results = {**cluster(), "node-3": node("follower", height=None, unit_active=False, is_rebuilding=True)}
+    (reason,) = closing(results, tag, {"evnode_rebuild": "node-3"})["health"]["reasons"]
+    assert (reason["id"], reason["remedy"]) == ("not-joined", remedy)
 
 
 def test_a_guard_that_cannot_flush_degrades_the_cluster() -> None:
@@ -220,7 +240,8 @@ def test_an_outage_lists_its_causes_and_the_command_that_ends_it() -> None:
     result = closing({"node-1": waiting("node-1"), "node-2": stopped("node-2"), "node-3": UNREACHABLE})
     assert findings(result) == [("no-quorum", None), ("member-stopped", "node-2"), ("unreachable", "node-3")]
     assert result["lines"][1].endswith(f"run {typed_command()}")
-    assert result["failure"] == result["lines"][-1] == "Health: down. Block production has stopped."
+    reasons = "Reasons: no-quorum, member-stopped (node-2), unreachable (node-3)."
+    assert result["failure"] == result["lines"][-1] == f"Health: down. Block production has stopped. {reasons}"
     assert "--tags status" not in " ".join(result["lines"])
 
 
@@ -305,7 +326,7 @@ def test_two_producers_fail_every_run(results: dict[str, Result]) -> None:
         result = closing(results, tag)
         assert "p2p.peers" not in str(result.get("status_table"))
         assert "SPLIT BRAIN" in result["lines"][0] and result["lines"][0].startswith("ERROR")
-        assert result["failure"] == "Health: down. More than one node produces blocks (split brain)."
+        assert result["failure"].startswith("Health: down. More than one node produces blocks (split brain). Reason")
 
 
 @pytest.mark.parametrize(

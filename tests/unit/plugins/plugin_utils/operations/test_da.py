@@ -50,6 +50,7 @@ def test_a_restart_is_refused_only_if_it_would_break_a_working_token(reading: t.
         ({"access": REJECTED}, "After the rollback, blocks will be produced but not published"),
         ({"failed": True, "msg": "timeout"}, "could not be checked: timeout"),
         ({"progress": {**PUBLISHED, "included": 9, "include_lag_s": 500.0}}, "[da-included-behind]"),
+        ({"progress": {**PUBLISHED, "included": 9, "include_lag_s": 500.0, "is_advancing": True}}, None),
         ({"access": {"result": "ok"}, "progress": PUBLISHED}, None),
     ],
 )
@@ -57,6 +58,14 @@ def test_a_rollback_only_warns(reading: t.Any, warning: str | None) -> None:
     result = run_decision("rollback_warnings", {"node-1": {"rollback_da": reading}}, **CHAIN)
     assert not result.get("failed")
     assert [warning and warning in line for line in result["lines"]] == ([True] if warning else [])
+
+
+@pytest.mark.parametrize("is_check_mode", [True, False])
+def test_a_rollback_advises_the_repair_only_while_it_can_be_taken(is_check_mode: bool) -> None:
+    reading = {"progress": {**PUBLISHED, "included": 9, "include_lag_s": 500.0}}
+    hosts = {"node-1": {"rollback_da": reading}}
+    (line,) = run_decision("rollback_warnings", hosts, ansible_check_mode=is_check_mode, **CHAIN)["lines"]
+    assert ("evnode_repair_da" in line, "#frozen-single-sequencer" in line) == (is_check_mode, not is_check_mode)
 
 
 def before_drill(results: dict[str, t.Any], overrides: t.Any = None) -> dict[str, t.Any]:

@@ -153,6 +153,11 @@ def test_rollback_is_refused_beside_a_member_that_keeps_crashing(broken: Reading
     }
 
 
+def test_a_crashing_member_of_an_evm_chain_is_rebuilt_by_a_copy() -> None:
+    broken = silent(12, 20, crashes=3, reasons={"execution": "refused"})
+    assert "-e evnode_seed=copy first" in check(running(20, 20, leader=True), running(20, 20), broken)["refused"]
+
+
 def test_refusal_lists_every_crashing_member_and_rebuilds_the_first() -> None:
     refusal = check(silent(20, 20, crashes=3), running(20, 20), silent(20, 20, crashes=9))["refused"]
     assert "The node on node-1 and node-3 keeps crashing" in refusal and "evnode_rebuild=node-1 first" in refusal

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da import repair_start_heights
 from tests.unit.plugins.action.test_decide import read_twice, run_decision
 
 CHAIN = {"joining": [], "state": "cluster", "membership_differences": []}
@@ -38,7 +39,7 @@ def test_leadership_moves_only_if_that_is_safe_and_helps(leader, frozen, down, t
 
 def test_the_host_is_restarted_only_if_it_lags():
     result = decide("plan_repair_before_rollback", "node-1", frozen=["node-1", "node-2"])
-    assert (result["start_height"], result["successor"]) == (77, "node-3")
+    assert (result["start_height"], result["successor"]) == (57, "node-3")
     assert not decide("plan_repair_before_rollback", "node-2", frozen=["node-2"]).keys() & {"start_height", "msg"}
 
 
@@ -54,3 +55,14 @@ def test_the_rollback_starts_only_after_a_successful_repair():
     assert decide("require_repaired", "node-1", frozen=["node-2"])["leader"] == "node-1"
     assert "still behind" in decide("require_repaired", "node-1", frozen=["node-1"])["msg"]
     assert "did not become the leader" in decide("require_repaired", "node-2")["msg"]
+
+
+@pytest.mark.parametrize(
+    ("da", "expected"),
+    [({"included_da_height": 10}, 3), ({"included_da_height": None}, 3), ({"start_height": 80}, 80)],
+    ids=["near the first block", "nothing included", "recorded on the host"],
+)
+def test_the_start_height_of_a_repair(da, expected):
+    assert repair_start_heights({"node-1": {"da": {"included_da_height": 77, "first_da_height": 3, **da}}}) == {
+        "node-1": expected
+    }

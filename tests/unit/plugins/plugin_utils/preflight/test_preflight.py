@@ -13,7 +13,10 @@ from pkgutil import iter_modules
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import REBUILD_BLOCK_FLAG
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.client_flags import (
+    REBUILD_BLOCK_FLAG,
+    UNWIND_FLAG,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import (
     ExecutionClient,
     ExecutionError,
@@ -853,6 +856,11 @@ def test_the_severity_of_a_missing_nft_depends_on_its_use(world, options, packag
     } == packages
 
 
+def test_a_python_without_in_memory_files_is_refused(world):
+    world["hosts"]["node-2"]["python_lacks"] = ["os.memfd_create"]
+    assert found(world) == {("python-incomplete", "block", "node-2")}
+
+
 @pytest.mark.parametrize(
     ("feature", "check"), [("socket_destroy", "no-socket-destroy"), ("rename_exchange", "no-rename-exchange")]
 )
@@ -1140,7 +1148,12 @@ def test_the_genesis_of_a_pruned_client_comes_from_the_nodes_flag(world: World) 
 
 @pytest.mark.parametrize(
     ("binary", "flags", "warns"),
-    [("/opt/ev-reth", [], True), ("/opt/ev-reth", [REBUILD_BLOCK_FLAG], False), ("/reth/geth", [], False)],
+    [
+        ("/opt/ev-reth", [], True),
+        ("/opt/ev-reth", [REBUILD_BLOCK_FLAG], False),
+        ("/opt/ev-reth", [REBUILD_BLOCK_FLAG, UNWIND_FLAG], True),
+        ("/reth/geth", [], False),
+    ],
 )
 def test_reth_must_be_able_to_replace_a_block(world: World, binary: str, flags: list[str], warns: bool) -> None:
     with_clients(world)

@@ -102,6 +102,11 @@ def test_the_configuration_is_the_members_without_its_cluster(build: t.Callable[
     assert restore.plan.old_members == {"c-2": "127.0.0.13:5002", "b-2": "127.0.0.12:5002"}
 
 
+def test_the_restored_sequencer_does_not_poll(build: t.Callable[..., Restore]) -> None:
+    restore = build(secrets={"evnode.yaml": b"da: {namespace: n, address: 'http://evnode-poll@127.0.0.1:7980'}"})
+    assert "http://127.0.0.1:7980" in contents(restore)["/etc/evnode-ha/ev-node/single/evnode.yaml"]
+
+
 def test_environment_files_are_written_only_to_the_collections_directory(
     build: t.Callable[..., Restore], tmp_path: Path
 ) -> None:

@@ -57,6 +57,7 @@ drill             SINGLE UNREAD   runs      runs    UNREAD UNREAD UNREAD  MEMBER
 rollback          runs   runs     runs      runs    runs   runs   runs    runs     runs    MAINT   MAINT
 remove            runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
 maintenance       SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  MEMBERS runs    runs
+halt              SINGLE SINGLE   runs      runs    runs   runs   runs    runs     runs    runs    runs
 resume            runs   runs     runs      runs    runs   runs   runs    runs     runs    runs    runs
 lead,verify       SINGLE UNREAD   runs      runs    UNREAD UNREAD UNREAD  MEMBERS  MEMBERS runs    runs
 restart,preflight SINGLE SINGLE   runs      runs    runs   runs   runs    MEMBERS  MEMBERS runs    runs

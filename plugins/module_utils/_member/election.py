@@ -9,13 +9,13 @@ from __future__ import annotations
 import contextlib
 import math
 
-from .._member.member import Member
 from .._node.raft_probe import RaftProbeError, query_member, trigger_election
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal
 from .._system.errors import HaError
 from .._system.playbook import playbook_command
 from .._system.wait import Clock, wait_until
+from .member import Member
 
 _POLL_INTERVAL_S = 0.01
 _IDLE_BLOCK_TIMES = 3

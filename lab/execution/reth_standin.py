@@ -1,0 +1,112 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A stand-in for ev-reth in a lab image. It accepts reth's flags and runs geth.
+
+A Python interpreter named ev-reth loads this file as `sitecustomize`, before it looks for a script called `node`. It
+needs geth, `proxy.py` in the same directory, and the standard library.
+
+It is enough to test how `adopt` moves such a client. For reth's behavior, set RETH_BINARY.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import importlib
+import os
+import select
+import signal
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+from http.server import ThreadingHTTPServer
+from typing import Any
+
+_GETH = "/usr/bin/geth"
+_ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
+"""Internal ports of geth, which only this wrapper connects to."""
+
+
+def flags(arguments: list[str]) -> dict[str, str]:
+    """Parse flags into a dict. A flag without a value maps to an empty string."""
+    found: dict[str, str] = {}
+    name = ""
+    for argument in arguments:
+        if argument.startswith("--"):
+            name, _equals, found_value = argument[2:].partition("=")
+            found[name] = found_value
+        elif name:
+            found[name], name = argument, ""
+    return found
+
+
+def listen(address: str, port: int) -> socket.socket:
+    """Open one of reth's ports that the lab never sends requests to."""
+    return socket.create_server((address, port))
+
+
+class _P2pRelay(socketserver.BaseRequestHandler):
+    def handle(self) -> None:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", _P2P_PORT), 30) as geth:
+            other = {self.request: geth, geth: self.request}
+            while (ready := select.select(list(other), [], [], 60)[0]) and (data := ready[0].recv(1 << 16)):
+                other[ready[0]].sendall(data)
+
+
+def serve_p2p(port: int) -> None:
+    """Relay peers to geth. As with reth, the public ports must belong to this process, or `adopt` refuses it."""
+    socketserver.ThreadingTCPServer.allow_reuse_address = True
+    server = socketserver.ThreadingTCPServer(("0.0.0.0", port), _P2pRelay)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
+def serve(options: dict[str, str]) -> None:
+    """Serve the JSON-RPC and the Engine API in threads."""
+    proxy = importlib.import_module("proxy")  # only importable inside the image
+    eth, engine = proxy.Geth(_ETH_PORT), proxy.Geth(_ENGINE_PORT)
+    api = proxy.Translator(eth, engine)
+    for name, port, backend in (("http", "8545", eth), ("authrpc", "8551", engine)):
+        address = options.get(f"{name}.addr", "127.0.0.1"), int(options.get(f"{name}.port", port))
+        server = ThreadingHTTPServer(address, proxy.handler(api, backend))
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
+def run(options: dict[str, str]) -> int:
+    """Run as an execution client until SIGTERM, and exit after geth has exited."""
+    data, secret = options["datadir"], options["authrpc.jwtsecret"]
+    os.stat(options["chain"])  # reth reads it at every start
+    if not os.path.exists(f"{data}/geth/chaindata"):
+        subprocess.run([_GETH, "--datadir", data, "init", options["chain"]], check=True)
+    key, settings = options.get("p2p-secret-key", f"{data}/discovery-secret"), f"{data}/geth.toml"
+    if not os.path.exists(key):
+        with open(key, "w", encoding="ascii") as file:
+            file.write(os.urandom(32).hex())
+    peers = [enode for enode in options.get("trusted-peers", "").split(",") if enode]
+    with open(settings, "w", encoding="ascii") as file:
+        file.write(f"[Node.P2P]\nStaticNodes = {peers}\nTrustedNodes = {peers}\n")
+        file.write(f'ListenAddr = "127.0.0.1:{_P2P_PORT}"\n')
+    command = [
+        *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--nat=none"),
+        f"--nodekey={key}",
+        *("--ipcdisable", "--syncmode=full", "--gcmode=archive"),
+        *("--http", f"--http.port={_ETH_PORT}", "--http.api=eth,net,txpool,debug,testing"),
+        *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),
+    ]
+    with open(f"{data}/lock", "w", encoding="ascii") as _lock, subprocess.Popen(command) as geth:
+        signal.signal(signal.SIGTERM, lambda *_signal: geth.terminate())
+        serve(options)
+        metrics, _colon, metrics_port = options.get("metrics", "127.0.0.1:9001").rpartition(":")
+        open_ports: list[Any] = [
+            listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
+            listen(metrics, int(metrics_port)),
+        ]
+        serve_p2p(int(options.get("port", "30303")))
+        code = geth.wait()
+        del open_ports
+    return code
+
+
+if sys.orig_argv[1:2] == ["node"]:
+    os._exit(run(flags(sys.orig_argv[2:])))

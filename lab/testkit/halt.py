@@ -1,0 +1,31 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The arguments of a halt, and a new binary to resume with."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from lab import chain, machine
+from lab.settings import Settings
+
+
+def confirmation(lab: Settings) -> tuple[str, str]:
+    return "-e", f"evnode_halt={lab.layout.chain_id}"
+
+
+def write_new_binary(lab: Settings, directory: Path) -> Path:
+    path = directory / "next-release"
+    path.write_bytes(chain.binary(lab).read_bytes() + b"next release")
+    return path
+
+
+def list_running(lab: Settings, binary: Path | None = None) -> list[str]:
+    """Return the hosts whose node runs, or runs this binary."""
+    return [
+        host.name
+        for host in lab.hosts
+        for pid in machine.pids(host, f"{lab.layout.unit}.service")
+        if not binary or Path(f"/proc/{pid}/exe").read_bytes() == binary.read_bytes()
+    ]

@@ -1,0 +1,87 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Clients of nginx, on the old sequencer's host and in a Docker container there, through every planned change."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+
+import pytest
+
+from lab import chain, fleet, machine
+from lab.testkit import front_ends
+from lab.testkit.clients import Client
+
+pytestmark = pytest.mark.extended
+
+HOSTS = 3
+PACKAGES = front_ends.PACKAGES
+SETTINGS = {"evnode_client_proxy": True}
+CHANGES = {
+    "migrate": (),
+    "lead": ("--tags", "lead", "-e", "evnode_leader=node-2"),
+    "restart": ("--tags", "restart"),
+    "rollback": ("--tags", "rollback"),
+}
+
+
+@pytest.fixture
+def run_unnoticed(lab, controller, note):
+    def run(name, ports, *arguments):
+        with contextlib.ExitStack() as stack:
+            clients = {port: stack.enter_context(Client(lab, lab.hosts[0], tls_port=port)) for port in ports}
+            outcome = controller.run(name, *arguments)
+        assert outcome.code == 0, outcome.errors()
+        for port, client in clients.items():
+            count = client.count()
+            note(f"{name}, port {port}: {count}")
+            # The one request that was on its way to the node when the rules were loaded.
+            assert len(count.errors) <= (1 if name.endswith("migrate") else 0), count.errors
+            assert (count.lost, count.twice) == ([], [])
+        return outcome
+
+    return run
+
+
+def test_a_port_on_all_addresses(lab, run_unnoticed):
+    front_ends.start_on_host(lab.hosts[0])
+    front_ends.start_in_container(lab, lab.hosts[0])
+    for name, arguments in CHANGES.items():
+        run_unnoticed(f"wildcard-{name}", (front_ends.HOST_PORT, front_ends.CONTAINER_PORT), *arguments)
+
+
+def test_a_port_on_loopback(lab, controller, run_unnoticed):
+    fleet.down(lab)
+    chain.up(lab)
+    host, unit, port = lab.hosts[0], lab.layout.unit, lab.layout.ports["app"]
+    script = f"sed -i s/0.0.0.0:{port}/127.0.0.1:{port}/ /etc/systemd/system/{unit}.service; systemctl daemon-reload"
+    machine.execute(host, ["sh", "-ec", f"{script}; systemctl restart {unit}"])
+    chain.wait_for_blocks(lab, host, above=3)
+    front_ends.start_on_host(host)
+    line = f"evnode_proxy_ports: [{port}]"
+    assert line in controller.run("unnamed", "--tags", "plan").text
+    named = ("-e", json.dumps({"evnode_proxy_ports": [port]}))
+
+    def run(name):
+        return run_unnoticed(f"loopback-{name}", [front_ends.HOST_PORT], *CHANGES[name], *named)
+
+    assert "unencrypted" in controller.run("named", "--tags", "plan", *named).text
+    run("migrate")
+    again = controller.run("again", *named, "-vvv")
+    assert (again.code, again.count("changed")) == (0, 0), again.tail()
+    key = (machine.root(host) / "etc/evnode-proxy" / unit / "key.map").read_text(encoding="utf-8").split()[1]
+    assert not [log for log in controller.directory.glob("*.log") if key in log.read_text(errors="replace")]
+    assert key not in machine.execute(host, ["journalctl", "--no-pager"]).stdout
+    for name in ("lead", "restart"):
+        run(name)
+    assert controller.run("off", "--tags", "clients", "-e", "evnode_client_proxy=false").code == 0
+    path = controller.directory / "status.json"
+    controller.run("status", "--tags", "status", "-e", f"evnode_status_file={path}")
+    reasons = {reason["id"]: reason for reason in json.loads(path.read_text(encoding="utf-8"))["reasons"]}
+    unrouted = reasons["client-port-not-routed"]
+    assert unrouted["severity"] == "degraded" and line in unrouted["remedy"]
+    assert controller.run("on", "--tags", "clients", *named).code == 0
+    run("rollback")

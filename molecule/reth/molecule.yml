@@ -1,0 +1,5 @@
+---
+# Every playbook with a real reth, under traffic.
+verifier:
+  name: testinfra
+  directory: .

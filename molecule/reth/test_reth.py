@@ -1,0 +1,174 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""One EVM chain with RETH_BINARY goes through every playbook. node-4 is a full node for the restore."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+import time
+
+import pytest
+
+from lab import execution, fleet, machine
+from lab.errors import LabError
+from lab.soak.faults import FAULTS
+from lab.testkit import abandoned_block, evm, halt, history, power, recovery
+from lab.testkit.clients import Client
+from lab.testkit.ledger import Ledger
+from lab.testkit.playbook import Controller
+
+pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: RETH_BINARY is not set")
+
+EXECUTION = "geth on node-1"
+PACKAGES = "haproxy"
+DISK = "loop"
+RATE = 3
+
+
+@pytest.fixture(scope="module")
+def cluster(lab):
+    machine.power_cut(lab.hosts[4])
+    members = dataclasses.replace(lab, size=3)
+    fleet.write_inventory(members)
+    return members
+
+
+@pytest.fixture(scope="module")
+def controller(cluster, directory):
+    settings = {"evnode_client_proxy": True, "evnode_self_repair": True, "evnode_execution_service": execution.UNIT}
+    return Controller(cluster, directory, settings=settings)
+
+
+def run(controller, tags, *arguments):
+    outcome = controller.run(tags, "--tags", tags, *arguments)
+    assert outcome.code == 0, outcome.errors()
+    return outcome
+
+
+@pytest.fixture
+def traffic(request, cluster, note):
+    """Checks afterwards that every accepted transaction was executed, and that all clients have the same chain."""
+    with Client(cluster, cluster.hosts[0], RATE) as client:
+        yield
+        time.sleep(3)  # it repeats a request that has failed
+    count = client.count()
+    note(f"{request.node.name}: {count}")
+    assert count.sent > len(count.errors) and (count.lost, count.twice) == ([], [])
+    evm.common_block_hash(cluster, evm.wait_for_equal_heads(cluster))
+
+
+def abandon_block_on(cluster, controller, hosts):
+    for _attempt in range(5):
+        if power.wait_for_leader(cluster) not in hosts:
+            run(controller, "lead", "-e", f"evnode_leader={hosts[0].name}")
+        leader = power.wait_for_leader(cluster)
+        if height := abandoned_block.cut_off(cluster, leader):
+            return leader, height
+    pytest.fail("no leader has abandoned a block")
+
+
+def test_migration(controller, traffic):
+    assert "Health: healthy" in run(controller, "all").text
+
+
+def test_the_printed_command_repairs_the_operators_client(cluster, controller, traffic, note):
+    host, height = abandon_block_on(cluster, controller, cluster.hosts[:1])
+    time.sleep(45)
+    status = run(controller, "status").text
+    assert f"Reason: abandoned-block ({host.name})" in status and f"restart -e evnode_restart={host.name}" in status
+    assert execution.head(host)[0] == height
+    note(f"repair by restart: {run(controller, 'restart', '-e', f'evnode_restart={host.name}').seconds:.0f} s")
+    assert "unwound" in history.events(cluster, host)
+
+
+def test_a_managed_client_repairs_itself(cluster, controller, traffic, note):
+    host, _height = abandon_block_on(cluster, controller, cluster.hosts[1:])
+    began_at = time.monotonic()
+    power.wait_for_leader(cluster, timeout=300)
+    note(f"self-repair: in sync {time.monotonic() - began_at:.0f} s after the partition")
+    assert "unwound" in history.events(cluster, host, run="self-repair")
+
+
+def test_lead_restart_and_drill(cluster, controller, traffic):
+    leader = power.wait_for_leader(cluster)
+    run(controller, "lead", "-e", f"evnode_leader={next(host.name for host in cluster.hosts if host != leader)}")
+    run(controller, "restart", "-e", "evnode_restart=all")
+    run(controller, "drill", "-e", "evnode_drill_budget=60")
+
+
+def test_rebuild(cluster, controller, traffic):
+    leader = power.wait_for_leader(cluster)
+    member = next(host for host in cluster.hosts[1:] if host != leader)
+    copy = ("-e", "evnode_seed=copy", "-e", "evnode_copy_accept_downtime=300")
+    run(controller, "rebuild", "-e", f"evnode_rebuild={member.name}", *copy)
+
+
+def test_halt_with_a_new_binary(cluster, controller, directory, traffic):
+    binary, confirmed = halt.write_new_binary(cluster, directory), halt.confirmation(cluster)
+    run(controller, "halt", *confirmed)
+    for host in cluster.hosts:
+        machine.execute(
+            host, ["sh", "-ec", f"echo >>{execution.HOME}/genesis.json; systemctl restart {execution.UNIT}"]
+        )
+        if host == cluster.hosts[0]:
+            assert "The chain file differs" in controller.run("early", "--tags", "resume", *confirmed).text
+    run(controller, "resume", *confirmed, "-e", f"evnode_program={binary}")
+    assert len(halt.list_running(cluster, binary)) == len(cluster.hosts)
+
+
+@pytest.mark.parametrize("extra_s", [0.0, 0.3, 0.6])
+def test_power_loss_of_all_members(cluster, note, extra_s):
+    loss = power.lose_power(cluster, Ledger(cluster), extra_s)
+    note(str(loss))
+    assert loss.problems == []
+
+
+def test_backup_and_rollback(cluster, controller, directory, traffic):
+    recovery.download_backup(cluster, run(controller, "backup"), directory / "backup.tar")
+    run(controller, "rollback")
+
+
+def test_restore(lab, cluster, controller, directory, note):
+    witness = lab.hosts[3]
+    execution.install_with_peers(lab, witness, re.findall(r"enode://[\w@.:]+", run(controller, "status").text))
+    recovery.save_secrets(cluster, directory / "secrets")
+    paths = {"jwt_file": "/etc/ethereum/jwt.hex"}
+    restore = recovery.prepare_recovery(controller, witness, directory / "secrets", evnode_overrides=paths)
+    for _round in range(3):  # the chain grows meanwhile
+        history.wait_for_height(cluster, history.height(cluster, cluster.hosts[0]), [witness], timeout=900)
+    recovery.destroy_members(cluster)
+    recovery.upload_backup(cluster.hosts[0], directory / "backup.tar")
+    restore.restore(note)
+
+
+def test_migration_by_copy(controller, traffic):
+    run(controller, "all", "-e", "evnode_seed=copy", "-e", "evnode_copy_accept_downtime=300")
+
+
+@pytest.mark.parametrize("number", range(10))
+def test_leader_failure(cluster, controller, note, number):
+    """The faults hit at different points of the block interval."""
+    kind, leader = ("kill", "partition")[number % 2], power.wait_for_leader(cluster)
+    others, first = [host for host in cluster.hosts if host != leader], history.height(cluster, leader)
+    with Client(cluster, others[0], RATE) as client:
+        time.sleep(2 + number / 10)
+        failed_at, repair = time.time(), ""
+        with FAULTS[kind].inject(cluster, leader):
+            if kind == "partition":
+                power.wait_for_leader(cluster, others)
+        try:
+            power.wait_for_leader(cluster)
+        except LabError:
+            assert leader == cluster.hosts[0], "only the operator's own client may need a command"
+            assert f"Reason: abandoned-block ({leader.name})" in run(controller, "status").text
+            run(controller, "restart", "-e", f"evnode_restart={leader.name}")
+            repair = ", with the printed command"
+        seconds = time.time() - failed_at
+    count = client.count()
+    note(f"{kind} of {leader.name}: all in sync {seconds:.0f} s after it began{repair}; {count}")
+    # A transaction that was not passed on yet may be lost, and its nonce then blocks the later ones.
+    assert [each for each in count.lost if each.at + each.seconds < failed_at - 0.5] == []
+    assert Ledger(cluster).find_second_blocks(first) == []
+    evm.common_block_hash(cluster, evm.wait_for_equal_heads(cluster))

@@ -1,0 +1,276 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Render the client proxy's HAProxy configuration. docs/design/clients.md#client-proxy explains the routes."""
+
+from __future__ import annotations
+
+from .._member import proxy_key
+from .._member.client_proxy import (
+    BACKEND,
+    HEALTH_PATH,
+    KEY_HEADER,
+    NO_LEADER,
+    READY,
+    Proxy,
+    proxy_directory,
+    stats_socket_path,
+)
+from .._system.host_port import bracket_host, join_address
+from .._system.paths import MARK
+from .._system.trusted_path import TrustedPath, join
+from .proxy_sockets import FIRST_DESCRIPTOR, OWN, RELAY, intercept_address, list_sockets
+
+HOLD_S = 28  # less than the 30 s for which clients are told to wait
+STOP_TIMEOUT_S = 10
+MAX_CONNECTIONS = 20000
+HAS_KEEPALIVE_OPTIONS = (2, 4, 12)
+_RETRY_MS = 300
+_BUFFER_BYTES = 65536
+_MAX_HOPS = 60  # below the 101 headers that HAProxy accepts
+_HOP_HEADER, _PORT_HEADER = "X-Evnode-Proxy", "X-Evnode-Proxy-Port"
+_WEBSOCKETS = "websockets"
+_LAST_LEADER = "last-leader"
+_LAST_LEADER_S = 30
+_IS_WEBSOCKET = "{ req.hdr(upgrade) -i websocket }"
+# Only root could listen there, so it refuses. Without any server, HAProxy answers 503 and does not retry.
+_HOLD = "    server hold 127.0.0.1:1 backup no-check"
+_DELAY_DETOURS = [
+    "    # While two proxies disagree about the leader, each further hop first waits for one retry.",
+    f"    use-server hold if {{ req.hdr_cnt({_HOP_HEADER}) gt 2 }}",
+]
+
+
+def config_path(unit: str) -> TrustedPath:
+    return join(proxy_directory(unit), "haproxy.cfg")
+
+
+def server_state_path(unit: str) -> TrustedPath:
+    return join(proxy_directory(unit), "all-down.state")
+
+
+def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
+    sections = [_render_global(unit), _render_defaults(version), _render_clients(proxy), _render_leader(proxy)]
+    if proxy.has_execution_client:
+        sections.append(_render_websockets(proxy))
+    if proxy.is_peered:
+        sections.append(_render_last_leader(proxy))
+    if proxy.loopback_ports:
+        sections.append(_render_relayed(unit, proxy, BACKEND))
+        if proxy.has_execution_client:
+            sections.append(_render_relayed(unit, proxy, _WEBSOCKETS))
+        sections += [_render_relay(proxy), *(_render_loopback(proxy, port) for port in proxy.loopback_ports)]
+    return "\n".join([MARK, *("\n".join([*lines, ""]) for lines in sections)])
+
+
+def _render_global(unit: str) -> list[str]:
+    return [
+        "global",
+        f"    hard-stop-after {STOP_TIMEOUT_S}s",
+        "    # It limits the headers, and the size of a held request whose client is seen to give up.",
+        f"    tune.bufsize {_BUFFER_BYTES}",
+        f"    stats socket '{stats_socket_path(unit)}' mode 666 level user",
+        "    # Without this file, HAProxy sends requests to followers until its first health check.",
+        f"    server-state-file '{server_state_path(unit)}'",
+    ]
+
+
+def _render_defaults(version: tuple[int, ...]) -> list[str]:
+    newer = [
+        "    # After a reload, do not close a connection that its client is about to use.",
+        "    option idle-close-on-response",
+        "    # End requests to a host that has lost its power.",
+        "    srvtcpka-idle 3s",
+        "    srvtcpka-intvl 1s",
+    ]
+    return [
+        "defaults",
+        "    mode http",
+        "    load-server-state-from-file global",
+        "    timeout http-request 30s",
+        "    # Longer than the 600 s for which cloud load balancers reuse a connection.",
+        *(f"    timeout {name} 620s" for name in ("http-keep-alive", "client", "server")),
+        "    timeout tunnel 24h",
+        "    timeout check 2s",
+        f"    # Hold a request for {HOLD_S} s. Only a failed TCP handshake is retried, so none is sent twice.",
+        f"    timeout connect {_RETRY_MS}ms",
+        f"    retries {HOLD_S * 1000 // _RETRY_MS}",
+        "    retry-on conn-failure",
+        "    option redispatch 1",
+        "    # A failure on a reused connection is ambiguous, so each request gets its own. Clients have keep-alive.",
+        "    option http-server-close",
+        "    http-reuse never",
+        "    # Drop a held request if its client gives up, because the client may send it again.",
+        "    option abortonclose",
+        "    # HAProxy 2.6 misses that if it starts to connect before the body has arrived.",
+        "    option http-buffer-request",
+        "    option tcpka",
+        *(newer if version >= HAS_KEEPALIVE_OPTIONS else []),
+    ]
+
+
+def _bind(proxy: Proxy, *, is_relay: bool) -> list[str]:
+    return [
+        f"    bind fd@{descriptor} name {sock.purpose}-{descriptor}"
+        for descriptor, sock in enumerate(list_sockets(proxy), FIRST_DESCRIPTOR)
+        if (sock.purpose == RELAY) == is_relay
+    ]
+
+
+def _is_up(backend: str, address: str) -> str:
+    return f"srv_is_up({backend}/{address})"
+
+
+def _render_clients(proxy: Proxy) -> list[str]:
+    addresses, ports = proxy.members.values(), " ".join(map(str, proxy.ports))
+    max_outside = MAX_CONNECTIONS * 4 // 5
+    usable = (BACKEND, _LAST_LEADER) if proxy.is_peered else (BACKEND,)
+    routes = []
+    if proxy.loopback_ports:
+        routes.append(f"    acl is_loopback_port dst_port {' '.join(map(str, proxy.loopback_ports))}")
+        if proxy.has_execution_client:
+            routes.append(f"    use_backend {_WEBSOCKETS}-{RELAY} if is_loopback_port {_IS_WEBSOCKET}")
+        routes.append(f"    use_backend {BACKEND}-{RELAY} if is_loopback_port")
+    if proxy.has_execution_client:
+        routes.append(f"    use_backend {_WEBSOCKETS} if {_IS_WEBSOCKET}")
+    if proxy.is_peered:
+        has_leader = " || ".join(f"{{ {_is_up(BACKEND, address)} }}" for address in addresses)
+        routes.append(f"    use_backend {_LAST_LEADER} unless {has_leader}")
+    health = f"content-type text/plain if {{ path {HEALTH_PATH} }}"
+    return [
+        "frontend clients",
+        *_bind(proxy, is_relay=False),
+        f"    acl is_member src 127.0.0.0/8 ::1 {' '.join(addresses)}",
+        *(f"    acl is_ready {_is_up(backend, address)}" for backend in usable for address in addresses),
+        "    # One client leaves room for others, and all of them for the members.",
+        f"    stick-table type ipv6 size {MAX_CONNECTIONS * 5} expire 10s store conn_cur",
+        "    tcp-request connection track-sc0 src unless is_member",
+        f"    tcp-request connection reject if !is_member {{ sc0_conn_cur gt {max_outside // 2} }}",
+        f"    tcp-request connection reject if !is_member {{ fe_conn gt {max_outside} }}",
+        *(
+            f"    tcp-request connection set-dst-port int({port}) if {{ so_name -m beg {port}- }}"
+            for port in proxy.ports
+        ),
+        f"    tcp-request connection set-dst-port int({min(proxy.ports)})"
+        f" if {{ so_name -m beg {OWN}- }} !{{ dst_port {ports} }}",
+        f"    http-request return status 200 string '{READY}' {health} is_ready",
+        f"    http-request return status 503 string '{NO_LEADER}' {health}",
+        "    # Two proxies that disagree about the leader would pass a request back and forth.",
+        f"    http-request deny deny_status 503 if {{ req.hdr_cnt({_HOP_HEADER}) ge {_MAX_HOPS} }}",
+        f"    http-request add-header {_HOP_HEADER} 1",
+        "    # Only a front end or a proxy on a member has the last word on its client's address.",
+        "    http-request add-header X-Forwarded-For %[src] unless is_member { req.hdr(x-forwarded-for) -m found }",
+        *routes,
+        f"    default_backend {BACKEND}",
+    ]
+
+
+def _list_servers(proxy: Proxy) -> list[str]:
+    """A server has no port, so HAProxy uses the one to which the client has connected."""
+    return [
+        f"    server {address} {bracket_host(address)}:+0 source {bracket_host(proxy.source_for(address))}:0"
+        for address in proxy.members.values()
+    ]
+
+
+def _check(proxy: Proxy, options: str) -> list[str]:
+    return [
+        "    option httpchk GET /leader",
+        f"    default-server check port {proxy.watch_port} inter {_RETRY_MS}ms rise 1 tcp-ut 5s {options}",
+    ]
+
+
+def _prefer_leader(addresses: list[str]) -> list[str]:
+    return [f"    use-server {address} if {{ {_is_up(BACKEND, address)} }}" for address in addresses]
+
+
+def _render_leader(proxy: Proxy) -> list[str]:
+    return [
+        "# No shutdown-sessions: it would also end the held requests that are connecting to a dead leader.",
+        f"backend {BACKEND}",
+        *_DELAY_DETOURS,
+        *_check(proxy, "fall 1"),
+        *_list_servers(proxy),
+        _HOLD,
+    ]
+
+
+def _render_websockets(proxy: Proxy) -> list[str]:
+    return [
+        "# An execution client outlives its node's leadership. The delay bridges a restart of the watch service.",
+        f"backend {_WEBSOCKETS}",
+        *_check(proxy, "fall 30 on-marked-down shutdown-sessions"),
+        *_prefer_leader(list(proxy.members.values())),
+        *_list_servers(proxy),
+        _HOLD,
+    ]
+
+
+def _render_last_leader(proxy: Proxy) -> list[str]:
+    fall = _LAST_LEADER_S * 1000 // _RETRY_MS
+    return [
+        "# Held requests are released out of order, and a pool drops transactions that are far ahead of their nonce.",
+        "# So between two leaders they go to the last one, which passes them on. Other clients could be behind.",
+        f"backend {_LAST_LEADER}",
+        *_check(proxy, f"fall {fall} observe layer4 error-limit 1 on-error mark-down"),
+        *_list_servers(proxy),
+        _HOLD,
+    ]
+
+
+def _render_relayed(unit: str, proxy: Proxy, backend: str) -> list[str]:
+    """Return the counterpart of ``backend`` that sends requests to the leader's proxy."""
+    ports = {proxy.members[name]: relay["port"] for name, relay in proxy.relays.items()}
+    is_for_websockets = backend == _WEBSOCKETS
+    return [
+        f"backend {backend}-{RELAY}",
+        f"    http-request set-header {KEY_HEADER} '%[str({proxy_key.MAP_ENTRY}),map({proxy_key.key_path(unit)})]'",
+        f"    http-request set-header {_PORT_HEADER} %[dst_port]",
+        *_DELAY_DETOURS,
+        f"    default-server tcp-ut 5s{' on-marked-down shutdown-sessions' if is_for_websockets else ''}",
+        *_prefer_leader(list(ports) if is_for_websockets else []),
+        *(
+            f"    server {address} {join_address(address, port)} source {bracket_host(proxy.address)}:0"
+            f" track {backend}/{address}"
+            for address, port in ports.items()
+        ),
+        _HOLD,
+    ]
+
+
+def _render_relay(proxy: Proxy) -> list[str]:
+    digests = " ".join(filter(None, (relay["key_digest"] for relay in proxy.relays.values())))
+    return [
+        "# A member's containers and programs have its address, but not its key.",
+        f"frontend {RELAY}",
+        *_bind(proxy, is_relay=True),
+        f"    tcp-request connection reject unless {{ src {' '.join(proxy.members.values())} }}",
+        f"    http-request deny unless {{ req.hdr({KEY_HEADER}),sha2(256),hex -i -m str {digests} }}",
+        f"    http-request del-header {KEY_HEADER}",
+        f"    http-request return status 200 if {{ path {HEALTH_PATH} }}",
+        *(
+            f"    use_backend loopback-{port} if {{ req.hdr({_PORT_HEADER}) -m str {port} }}"
+            for port in proxy.loopback_ports
+        ),
+    ]
+
+
+def _render_loopback(proxy: Proxy, port: int) -> list[str]:
+    return [
+        "# If this member does not lead, the request goes back to the frontend that holds it for the next leader.",
+        f"backend loopback-{port}",
+        f"    http-request del-header {_PORT_HEADER}",
+        f"    server service {join_address(proxy.service_address(port), port)} track {BACKEND}/{proxy.address}",
+        f"    server clients {intercept_address(proxy, '127.0.0.1', port)} backup",
+    ]
+
+
+def render_server_state(proxy: Proxy) -> str:
+    """Return a state file, in the format of ``show servers state``, in which every member is down."""
+    lines = [
+        f"{backend_id} {backend} {number} {address} {address} 0 0 1 1 0 1 0 0 6 0 0 0 - 0 -"
+        for backend_id, backend in enumerate((BACKEND, _WEBSOCKETS, _LAST_LEADER), 3)
+        for number, address in enumerate(proxy.members.values(), 1)
+    ]
+    return "\n".join(["1", *lines, ""])

@@ -1,0 +1,154 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Inspect a host for the client proxy: the ports of its service, and what keeps the proxy from running."""
+
+from __future__ import annotations
+
+import re
+import typing as t
+from urllib.parse import urlsplit
+
+from .._facts.protections import nft_problem
+from .._facts.wrapper import node_process
+from .._member import listeners, proxy_key
+from .._member.client_proxy import Proxy, are_loopback, read_proxy
+from .._member.member import Member
+from .._node.client_flags import LISTENERS
+from .._system import systemd, tools
+from .._system.as_account import user_entry
+from .._system.errors import printable
+from .._system.process import run
+from .._system.procfs import LISTEN, listening_sockets_of, tcp_sockets
+from .._system.service_names import PROXY, WATCH, service_unit
+from .._system.trust import user_name
+from .._types.clients import ClientPort, LocalPrograms, ProxyHost
+from . import nftables_service
+from .execution_unit import ExecutionUnit
+from .proxy_config import HAS_KEEPALIVE_OPTIONS
+from .proxy_rules import render_rules
+from .proxy_units import socket_unit
+
+_OLDEST_HAPROXY = (2, 2)
+
+
+def inspect_host(member: Member, client: ExecutionUnit | None, reserved: t.Sequence[int]) -> ProxyHost:
+    """``reserved``: the ports of ev-node itself, which get no test request."""
+    installed = read_proxy(member.unit)
+    intercepted = installed.ports if installed else []
+    # A new port would refuse clients between the restart and the new rules.
+    port = installed.port if installed else int(member.watch_port or 0) + 1
+    version = read_haproxy_version() if tools.find("haproxy") else None
+    return {
+        "ports": _list_client_ports(member, client, reserved, intercepted),
+        "intercepted": intercepted,
+        "relayed": installed.loopback_ports if installed else [],
+        "relay": {"port": port, "key_digest": proxy_key.read_digest(member.unit)},
+        "local": _inspect_local_programs(member, client, installed),
+        "problem": _find_host_problem(member, port, version),
+        "has_haproxy": version is not None,
+        "has_old_haproxy": version is not None and version < HAS_KEEPALIVE_OPTIONS,
+        "missing_nftables_line": nftables_service.find_missing_line(),
+    }
+
+
+def _list_client_ports(
+    member: Member, client: ExecutionUnit | None, reserved: t.Sequence[int], intercepted: t.Sequence[int]
+) -> list[ClientPort] | None:
+    if member.profile["execution"]:
+        pid = client.pid if client else 0
+    else:
+        pid = systemd.read_main_pid(member.service)
+        pid = (node_process(pid) or pid) if pid else 0
+    sockets, address = listening_sockets_of(pid) if pid else [], member.me["address"]
+    if not sockets:
+        return None
+    filter_problem = _find_filter_problem(f"{client.unit}.service" if client else member.service)
+    ports: list[ClientPort] = []
+    for port in sorted({sock.port for sock in sockets} - set(reserved)):
+        if client and port not in client.rpc_ports:
+            continue
+        addresses = listeners.list_addresses(port, sockets)
+        is_loopback = are_loopback(addresses)
+        problem = None if is_loopback else filter_problem or listeners.find_address_problem(addresses, address)
+        # A node that is too busy to respond must not lose its proxy.
+        if not problem and not client and port not in intercepted:
+            problem = listeners.find_protocol_problem(addresses[0] if is_loopback else address, port)
+        ports.append({"port": port, "addresses": addresses, "is_loopback": is_loopback, "problem": problem})
+    return ports
+
+
+def _find_filter_problem(service: str) -> str | None:
+    """The proxy's sockets are not in the service's cgroup, nor in its slice."""
+    state = systemd.show(service, ["IPAddressDeny", "Slice"])
+    unit = service
+    if not state.get("IPAddressDeny") and state.get("Slice", "system.slice") not in ("", "system.slice"):
+        unit = state["Slice"]
+        state = systemd.show(unit, ["IPAddressDeny"])
+    if not state.get("IPAddressDeny"):
+        return None
+    return f"{unit} filters clients with IPAddressDeny=, which the proxy would bypass. Move that filter to the firewall"
+
+
+def _inspect_local_programs(member: Member, client: ExecutionUnit | None, installed: Proxy | None) -> LocalPrograms:
+    """A node must always reach its own execution client, and nftables can recognize it only by its account."""
+    execution = member.profile["execution"]
+    if not execution:
+        return {"can_route": True, "node_uid": None, "exempt": None}
+    if client:
+        engine_port = client.port_of(LISTENERS[2])
+        is_direct = (
+            _port_of(execution["eth_url"]) in client.rpc_ports and _port_of(execution["engine_url"]) == engine_port
+        )
+    else:
+        is_direct = bool(installed and installed.routes_local)
+    uid = _read_fixed_uid(member.service)
+    if not is_direct or uid is None:
+        reason = "its node has no fixed account" if is_direct else "its node calls that client through another program"
+        return {"can_route": False, "node_uid": None, "exempt": f"All programs on it, because {reason},"}
+    return {"can_route": True, "node_uid": uid, "exempt": f"Programs that run as {user_name(uid)}, like its node,"}
+
+
+def _port_of(url: str | None) -> int | None:
+    return urlsplit(url if "//" in str(url) else f"//{url}").port if url else None
+
+
+def _read_fixed_uid(service: str) -> int | None:
+    state = systemd.show(service, ["User", "DynamicUser"])
+    try:
+        return None if state.get("DynamicUser") == "yes" else user_entry(state.get("User") or "0").pw_uid
+    except KeyError:
+        return None
+
+
+def _find_host_problem(member: Member, port: int, version: tuple[int, ...] | None) -> str | None:
+    if problem := nft_problem():
+        return f"{problem.reason}. To fix it, {problem.remedy}"
+    watch, watch_port = service_unit(WATCH, member.unit), int(member.watch_port or 0)
+    watch_state = systemd.show(watch, ["UnitFileState", "ActiveState"])
+    if watch_state.get("UnitFileState") in ("disabled", "masked"):
+        return f"it needs {watch}, which is turned off. Run 'systemctl enable --now {watch}'"
+    for units, addresses, number in (
+        ([watch], [member.me["address"]], watch_port),
+        ([socket_unit(member.unit), service_unit(PROXY, member.unit)], ["127.0.0.1", member.me["address"]], port),
+    ):
+        if _is_taken(addresses, number) and "active" not in map(systemd.active_state, units):
+            return f"another process listens on port {number}. Choose an evnode_watch_port that is free, like the next"
+    sample = Proxy([("0.0.0.0", port)], port, watch_port, {}, "", has_execution_client=False, uid=0)
+    if (result := run(["nft", "--check", "-f", "-"], stdin=render_rules(member.unit, sample))).rc != 0:
+        error = printable(result.stderr.strip().partition("\n")[0])
+        return f"nft rejects its rules ({error}). Boot a kernel with nft_tproxy, nft_socket and nft_fib_inet"
+    if version is not None and version < _OLDEST_HAPROXY:
+        return "its HAProxy is too old. Install version 2.2 or later"
+    return None
+
+
+def _is_taken(addresses: t.Collection[str], port: int) -> bool:
+    sockets = (sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == port)
+    return any(sock.ip.is_unspecified or str(sock.ip) in addresses for sock in sockets)
+
+
+def read_haproxy_version() -> tuple[int, ...]:
+    found = re.search(r"version (\d+(?:\.\d+)+)", run(["haproxy", "-v"]).stdout)
+    return tuple(map(int, found[1].split("."))) if found else ()

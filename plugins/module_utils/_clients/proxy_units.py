@@ -1,0 +1,119 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Render the client proxy's systemd units."""
+
+from __future__ import annotations
+
+from .._member.client_proxy import Proxy, proxy_table, proxy_user
+from .._system import unit_writer
+from .._system.paths import MARK
+from .._system.service_names import PROXY, PROXY_RULES, service_name
+from .._system.unit_writer import Command, Units
+from .proxy_config import MAX_CONNECTIONS, config_path
+from .proxy_rules import rules_path
+from .proxy_sockets import list_sockets
+
+RESTORE_INTERVAL_S = 5
+# HAProxy derives its connection limit from it. With ``maxconn``, it would not start in a container that allows fewer.
+_MAX_OPEN_FILES = 2 * MAX_CONNECTIONS + 1000
+# Loads the rules if they are missing, and once more after br_netfilter has registered its hook at the first bridge.
+# Arguments: the table, the rules file, and a file that records the latter until the next boot.
+_RESTORE_SCRIPT = (
+    'set -- "$@" /sys/class/net/*/bridge; '
+    'if [ -e /proc/sys/net/bridge -a -e "$4" -a ! -e "$3" ]; then nft -f "$2" && : >"$3"; exit; fi; '
+    'nft list table inet "$1" 2>/dev/null | grep -q reject || exec nft -f "$2"'
+)
+
+
+def socket_unit(unit: str) -> str:
+    return f"{service_name(PROXY, unit)}.socket"
+
+
+def rules_timer(unit: str) -> str:
+    return f"{service_name(PROXY_RULES, unit)}.timer"
+
+
+def render_socket_unit(unit: str, proxy: Proxy) -> str:
+    """Clients wait in these sockets while HAProxy restarts, and HAProxy needs no capability to open them."""
+    return unit_writer.unit(
+        {
+            "Unit": [("Description", f"Accepts the clients of {unit} for the proxy")],
+            "Socket": [
+                *(("ListenStream", sock.address) for sock in list_sockets(proxy)),
+                ("Transparent", "yes"),
+                ("FreeBind", "yes"),
+                ("TriggerLimitBurst", "0"),
+            ],
+            "Install": [("WantedBy", "sockets.target")],
+        },
+        comments=[MARK],
+    )
+
+
+def render_proxy_unit(unit: str, haproxy: str) -> str:
+    return unit_writer.unit(
+        {
+            "Unit": [
+                ("Description", f"Sends the clients of {unit} to the leader"),
+                ("Requires", Units([socket_unit(unit)])),
+                ("After", Units(["network.target", socket_unit(unit)])),
+                ("StartLimitIntervalSec", "0"),
+            ],
+            "Service": [
+                ("Type", "notify"),
+                ("ExecStart", Command([haproxy, "-Ws", "-f", config_path(unit)])),
+                ("KillMode", "mixed"),
+                ("KillSignal", "SIGUSR1"),  # requests in flight get their response
+                ("TimeoutStopSec", "2"),  # an idle connection would keep new clients waiting for longer
+                ("Restart", "always"),
+                ("RestartSec", "1"),
+                ("User", proxy_user(unit)),  # the rules know the proxy by its UID
+                ("DynamicUser", "yes"),  # for its sandbox
+                ("RuntimeDirectory", proxy_user(unit)),
+                ("CapabilityBoundingSet", ""),
+                ("LimitNOFILE", str(_MAX_OPEN_FILES)),
+                # Held requests cost most during an election.
+                ("CPUWeight", "50"),
+                ("MemoryMax", "1G"),
+            ],
+            "Install": [("WantedBy", "multi-user.target")],
+        },
+        comments=[MARK],
+    )
+
+
+def render_rules_unit(unit: str) -> str:
+    """The rules do not depend on the proxy's unit: without the proxy they refuse clients."""
+    arguments = [proxy_table(unit), rules_path(unit), f"/run/{service_name(PROXY_RULES, unit)}.bridged"]
+    return unit_writer.unit(
+        {
+            "Unit": [
+                ("Description", f"Hands the clients of {unit} to the proxy"),
+                # Both replace all rules when they start.
+                ("After", Units(["nftables.service", "firewalld.service"])),
+                ("Before", Units([f"{unit}.service"])),
+                ("StartLimitIntervalSec", "0"),
+            ],
+            "Service": [
+                ("Type", "oneshot"),
+                ("ExecStart", Command(["/bin/sh", "-c", _RESTORE_SCRIPT, "sh", *arguments])),
+                ("TimeoutStartSec", "10"),
+                ("LogLevelMax", "notice"),
+            ],
+            "Install": [("WantedBy", Units(["multi-user.target", "nftables.service"]))],
+        },
+        comments=[MARK],
+    )
+
+
+def render_rules_timer(unit: str) -> str:
+    return unit_writer.unit(
+        {
+            "Unit": [("Description", f"Restores the rules for the clients of {unit}")],
+            "Timer": [("OnActiveSec", "1"), ("OnUnitInactiveSec", str(RESTORE_INTERVAL_S)), ("AccuracySec", "1")],
+            "Install": [("WantedBy", "timers.target")],
+        },
+        comments=[MARK],
+    )

@@ -1,0 +1,47 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The pause between two repairs of one member. Root records each repair, and the DA monitor reads that too."""
+
+from __future__ import annotations
+
+import json
+import math
+import typing as t
+
+from .._system.files import make_dirs, read_bytes, write_atomic
+from .._system.service_names import REPAIR, runtime_directory
+from .._system.trusted_path import TrustedPath, join, parent
+
+_MIN_PAUSE_S, _MAX_PAUSE_S = 60.0, 3600.0
+_RESET_AFTER_S = 1800.0
+"""A member that has needed no repair for this long after its pause starts with the shortest one again."""
+_MAX_DOUBLINGS = 10
+
+
+class Backoff(t.NamedTuple):
+    """``attempts``: the repairs in a row. ``at``: the start of the last one, on the monotonic clock."""
+
+    attempts: int = 0
+    at: float = -math.inf
+
+    @property
+    def allowed_at(self) -> float:
+        return self.at + min(_MIN_PAUSE_S * 2.0 ** min(self.attempts - 1, _MAX_DOUBLINGS), _MAX_PAUSE_S)
+
+    def with_attempt(self, now: float) -> Backoff:
+        return Backoff(1 if now > self.allowed_at + _RESET_AFTER_S else self.attempts + 1, now)
+
+
+def backoff_path(unit: str) -> TrustedPath:
+    return join(runtime_directory(REPAIR, unit), "backoff.json")
+
+
+def read_backoff(unit: str) -> Backoff:
+    return Backoff(**json.loads(read_bytes(backoff_path(unit), follow_link=False) or b"{}"))
+
+
+def write_backoff(unit: str, backoff: Backoff) -> None:
+    make_dirs(parent(backoff_path(unit)), mode=0o755)
+    write_atomic(backoff_path(unit), json.dumps(backoff._asdict()).encode(), mode=0o644)

@@ -1,0 +1,40 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Decide which member may repair itself now. The block height is the shared clock, so no coordinator is needed.
+
+A member's turn has three slots. It begins a repair in the first, and checks the other members for the last time in the
+first or the second. The third is a gap, in which its stop becomes visible to the next member.
+"""
+
+from __future__ import annotations
+
+import math
+import typing as t
+
+SLOT_S = 10.0
+_MIN_SLOT_BLOCKS = 4  # a drain waits for two blocks, and an election for a third
+_SLOTS_PER_TURN = 3
+
+
+def slot_blocks(block_time_s: float) -> int:
+    return max(math.ceil(SLOT_S / block_time_s), _MIN_SLOT_BLOCKS)
+
+
+class Turns(t.NamedTuple):
+    """``position``: that of this member among the ``members``, in the order of their node IDs."""
+
+    position: int
+    members: int
+    slot_blocks: int
+
+    def may_begin(self, height: int) -> bool:
+        return self._slot(height) == 0
+
+    def may_stop(self, height: int) -> bool:
+        return self._slot(height) <= 1
+
+    def _slot(self, height: int) -> int:
+        """Return the number of slots since this member's turn began."""
+        return (height // self.slot_blocks - _SLOTS_PER_TURN * self.position) % (_SLOTS_PER_TURN * self.members)

@@ -1,0 +1,45 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Detect a block that a former leader's execution client has executed, but that the cluster has not committed.
+
+ev-reth builds the cluster's block on the state of the abandoned one, and then rejects it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+
+from .._node.execution import ExecutionClient, ExecutionError
+from .._node.rpc import NodeClient, RpcError
+from .._system.process import Runner
+from .._system.process import run as _run
+from .member import Member
+
+_REJECTED = "invalid payload status"
+_LOG_S = 120  # longer than one round of the crash loop
+_COLOR = re.compile(r"\x1b\[[\d;]*m")
+_HEIGHT = re.compile(r'[ "]height(?:=|":)(\d{1,20})')
+
+
+def is_head_rejected(unit: str, client_height: int, node_height: int | None, run: Runner = _run) -> bool:
+    """Return whether the node cannot execute the height of its client's head. It would reuse an equal block."""
+    if node_height is not None and node_height >= client_height:
+        return False
+    query = ["--output=cat", f"--since=-{_LOG_S}s", f"--grep={_REJECTED}", "--reverse", "--lines=20"]
+    log = run(["journalctl", "--no-pager", "--quiet", "--all", *query, "--unit", unit]).stdout
+    return str(client_height) in _HEIGHT.findall(_COLOR.sub("", log))
+
+
+def find_rejected_height(member: Member, run: Runner = _run) -> int | None:
+    """The block at this height is abandoned once the cluster has committed that height. The caller checks that."""
+    try:
+        height = int(ExecutionClient(member.profile["execution"]["eth_url"]).block(None)["height"])
+    except ExecutionError:
+        return None
+    stored = None
+    with contextlib.suppress(RpcError):
+        stored = NodeClient(member.profile["rpc_address"]).poll_height()
+    return height if is_head_rejected(member.unit, height, stored, run) else None

@@ -1,0 +1,89 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Read a chain's blobs from a DA node, and tell which block each belongs to. Signatures are not verified."""
+
+from __future__ import annotations
+
+import base64
+
+from . import da_client
+
+_NO_BLOBS = "blob: not found"
+# Protobuf field numbers: of the header or data in its envelope, of the metadata in the data, and within those.
+_CONTENT, _METADATA = 1, 1
+_HEIGHT, _HEADER_CHAIN_ID, _DATA_CHAIN_ID = 2, 12, 1
+_VARINT, _BYTES = 0, 2
+_MAX_FIELDS = 32
+
+
+def read_blobs(settings: da_client.DaSettings, namespace: str, da_height: int, *, timeout: float) -> list[bytes]:
+    """Return the blobs of a namespace (hex) at a DA height. Raises DaError."""
+    encoded = base64.b64encode(bytes.fromhex(namespace)).decode()
+    try:
+        blobs = da_client.call(settings, "blob.GetAll", da_height, [encoded], timeout=timeout)
+    except da_client.DaError as exc:
+        if _NO_BLOBS in exc.message:
+            return []
+        raise
+    return [base64.b64decode(blob["data"]) for blob in blobs or []]
+
+
+def read_head(settings: da_client.DaSettings) -> int:
+    """Return the latest height of the DA layer. Raises DaError."""
+    # Not the local head: a DA node that is still syncing lacks the newest blobs.
+    reply = da_client.call(settings, "header.NetworkHead")
+    try:
+        # ev-node's local-da has the height at the top level only.
+        return int(reply["header"]["height"]) or int(reply["height"])
+    except (KeyError, TypeError, ValueError):
+        raise da_client.DaError("the DA node's response is not in Celestia's format") from None
+
+
+def header_height(blob: bytes, chain_id: str) -> int:
+    """Return the height of the header in a blob, 0 if the blob is not a header of this chain."""
+    return _height(blob, (_CONTENT,), _HEADER_CHAIN_ID, chain_id)
+
+
+def data_height(blob: bytes, chain_id: str) -> int:
+    """Return the height of the block whose transactions are in a blob, 0 if it has none of this chain."""
+    return _height(blob, (_CONTENT, _METADATA), _DATA_CHAIN_ID, chain_id)
+
+
+def _height(blob: bytes, path: tuple[int, ...], chain_id_field: int, chain_id: str) -> int:
+    try:
+        fields = _fields(blob)
+        for number in path:
+            encoded = fields.get(number)
+            fields = _fields(encoded) if isinstance(encoded, bytes) else {}
+    except (IndexError, ValueError):
+        return 0
+    height = fields.get(_HEIGHT)
+    return height if isinstance(height, int) and fields.get(chain_id_field) == chain_id.encode() else 0
+
+
+def _fields(message: bytes) -> dict[int, int | bytes]:
+    fields: dict[int, int | bytes] = {}
+    offset = 0
+    for _field in range(_MAX_FIELDS):
+        if offset >= len(message):
+            break
+        tag, offset = _varint(message, offset)
+        value, offset = _varint(message, offset)
+        if tag & 7 == _BYTES:
+            fields[tag >> 3], offset = message[offset : offset + value], offset + value
+        elif tag & 7 == _VARINT:
+            fields[tag >> 3] = value
+        else:
+            raise ValueError("a header has no field of this wire type")
+    return fields
+
+
+def _varint(message: bytes, offset: int) -> tuple[int, int]:
+    value = 0
+    for index in range(10):
+        value |= (message[offset + index] & 0x7F) << 7 * index
+        if message[offset + index] < 0x80:
+            return value, offset + index + 1
+    raise ValueError("the number has more than 64 bits")

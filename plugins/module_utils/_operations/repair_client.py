@@ -1,0 +1,41 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Repair the execution client of a member that a run is waiting for, if it has an abandoned block."""
+
+from __future__ import annotations
+
+from .._member import seal
+from .._member.abandoned_block import find_rejected_height
+from .._member.client_peers import read_peers
+from .._member.member import Member
+from .._member.unwind import unwind_head
+from .._system.errors import HaError
+from .._system.playbook import playbook_command
+from .._system.process import Runner
+from .._system.wait import Clock
+
+
+def find_abandoned_height(member: Member, run: Runner) -> int | None:
+    height = find_rejected_height(member, run)
+    # A leader appends a block to the Raft log only after the one before it is committed.
+    return height if height and seal.highest_block(member.state_dir, member.unit).height > height else None
+
+
+def repair_client(member: Member, height: int, run: Runner, clock: Clock) -> None:
+    peers = read_peers(member.unit, member.state_dir)
+    unit = member.client.unit if member.client else peers and peers.client_unit
+    problem = f"The execution client of {member.name} has a block {height} that the cluster has replaced"
+    if not unit:
+        raise HaError(
+            f"{problem}, and its unit is unknown. Set evnode_execution_service, and run {playbook_command('restart')} "
+            f"-e evnode_restart={member.name}"
+        )
+    try:
+        unwind_head(member, unit, height, run, clock)
+    except HaError as exc:
+        raise HaError(
+            f"{problem}, and {exc.message.rstrip('.')}. Run {playbook_command('rebuild')} "
+            f"-e evnode_rebuild={member.name} -e evnode_seed=copy"
+        ) from exc

@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Adapt the remedies of the health check to the run and to the members that are down."""
+
+from __future__ import annotations
+
+from ...module_utils._node.quorum import quorum
+from .._findings.finding import DOWN, Finding
+from .._findings.typed_command import resolve_commands, typed_command
+from .._run.actions import ACTIONS, Absence
+from .._run.request import STAGES
+from .._run.run import Run
+from .in_sync import DISK_FULL, NOT_JOINED, STOPPED
+from .production import Hosts
+
+
+def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
+    """Return the finding with a remedy that does not send the operator into a refusal."""
+    is_rebuilt = "rebuild" in run.tags.selected and finding.member == run.settings.get("evnode_rebuild")
+    if is_rebuilt and finding.id == NOT_JOINED.id:  # with the options that this run had
+        return finding._replace(remedy="Fix the error above and run the same command again.")
+    unreachable = [name for name, host in hosts.unread.items() if host.is_unreachable and name in hosts.raft_members]
+    if unreachable and _needs_every_host(hosts, finding, unreachable):
+        remedy = f"{finding.remedy.rstrip('.')} (that command is refused until you bring back {', '.join(unreachable)})"
+        return finding._replace(remedy=remedy)
+    return finding
+
+
+def _needs_every_host(hosts: Hosts, finding: Finding, unreachable: list[str]) -> bool:
+    size = len(hosts.raft_members)
+    has_spare = size - len({*unreachable, *hosts.in_maintenance}) > quorum(size) and hosts.sequencer not in unreachable
+    remedy = resolve_commands(finding.remedy)
+    for tag in (*ACTIONS, *STAGES):
+        if typed_command(tag) not in remedy:
+            continue
+        absence = ACTIONS[tag].unreachable if tag in ACTIONS else Absence.REFUSED
+        if absence is Absence.REFUSED or (absence is Absence.IF_SPARE and not has_spare):
+            return True
+        remedy = remedy.replace(typed_command(tag), "")  # it may begin with the command without tags
+    # That one starts stopped members, and does nothing else.
+    starts_members = finding.severity == DOWN or finding.id in (STOPPED, DISK_FULL)
+    return typed_command() in remedy and not starts_members

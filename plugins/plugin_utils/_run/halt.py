@@ -1,0 +1,40 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Which members are halted, and the commands that begin and end a halt."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from collections.abc import Set as AbstractSet
+
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.profile import Profile
+from ...module_utils._types.status import Halt
+from .._findings.typed_command import typed_command
+from .actions import select_actions
+from .registered import Result
+from .run import Run
+
+
+def read_halts(run: Run) -> dict[str, Halt]:
+    """Return the record of each member that was halted at discovery."""
+    return {name: halt for name, halt in run.results.parts(Result.DISCOVERY_SELF, "halt").items() if halt}
+
+
+def find_chain_id(profiles: Mapping[str, Profile]) -> str:
+    return next(filter(None, (profile["chain_id"] for profile in profiles.values())), "unknown")
+
+
+def confirmed_command(action: str, profiles: Mapping[str, Profile]) -> str:
+    return typed_command(action, evnode_halt=find_chain_id(profiles))
+
+
+def refuse_during_halt(run: Run, stages: AbstractSet[str]) -> None:
+    halted = read_halts(run)
+    if halted and stages != select_actions(stages, lambda action: action.during_halt):
+        raise HaError(
+            f"The chain is halted on {', '.join(halted)}, so this run is refused. Nothing was changed. To end the "
+            f"halt, run {confirmed_command('resume', run.profiles)}"
+        )

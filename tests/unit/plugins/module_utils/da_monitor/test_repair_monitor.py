@@ -1,0 +1,189 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""When the DA monitor asks for a repair."""
+
+from __future__ import annotations
+
+import os
+import typing as t
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import access, members, repair_monitor
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.backoff import Backoff
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.request import FROZEN, NOT_PUBLISHING
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.http_client import Reply
+from tests.unit.plugins.conftest import FakeClock
+from tests.unit.plugins.module_utils.da_monitor.fake_cluster import CONFIG, CYCLE_S, NAMES, TURN_AT_S, FakeCluster
+
+IS_FROZEN = {"da_included_height": -5}
+CANNOT_PUBLISH = {"da_submitted_height": -2, "da_included_height": -2, "da_node_usable": 0}
+
+
+class Member(FakeCluster):
+    """It is also the access probe."""
+
+    def __init__(self, clock: FakeClock) -> None:
+        super().__init__(clock)
+        self.config, self.address, self.backoff = CONFIG, "http://evnode-poll@da", Backoff()
+        self.is_pinned = self.is_pruned = self.has_recovered = False
+        self.requests: list[tuple[int, str, str | None]] = []
+
+    @property
+    def is_usable(self) -> bool:
+        return bool(self.metrics("node-2")["da_node_usable"])
+
+    def poll(self) -> None:
+        if self.has_recovered:
+            self.changes["node-2"]["da_node_usable"] = 1
+
+    def read_blobs(self, *_arguments: object, timeout: float) -> None:
+        if self.is_pruned:
+            raise da_client.DaError("below Tail")
+
+    def send(self, _unit: str, _start_height: int, cause: str, successor: str | None) -> None:
+        self.requests.append((int(self.clock.now), cause, successor))
+
+    def run(
+        self, seconds: float, each_poll: t.Callable[[], object] = lambda: None
+    ) -> list[tuple[int, str, str | None]]:
+        fake: t.Any = self
+        monitor = repair_monitor.RepairMonitor(
+            self.config, fake, fake, lambda: da_client.DaSettings(self.address), self.clock
+        )
+        while self.clock.now < seconds:
+            each_poll()
+            monitor.poll()
+            self.clock.sleep(repair_monitor.POLL_INTERVAL_S)
+        return self.requests
+
+
+@pytest.fixture
+def member(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock) -> Member:
+    fake = Member(fake_clock)
+    for name, replacement in {
+        "is_member": lambda _unit: True,
+        "read_cluster": fake.read,
+        "read_backoff": lambda _unit: fake.backoff,
+        "has_start_height": lambda _unit: fake.is_pinned,
+        "find_start_height": lambda *_arguments: 7,
+        "read_blobs": fake.read_blobs,
+        "send_request": fake.send,
+    }.items():
+        monkeypatch.setattr(repair_monitor, name, replacement)
+    return fake
+
+
+def test_a_healthy_member_asks_for_nothing(member: Member) -> None:
+    assert member.run(400) == []
+
+
+def test_a_frozen_follower_asks_once_in_each_of_its_turns_after_a_minute(member: Member) -> None:
+    member.changes["node-2"] = IS_FROZEN
+    assert member.run(250) == [(TURN_AT_S + CYCLE_S, FROZEN, None), (TURN_AT_S + 2 * CYCLE_S, FROZEN, None)]
+
+
+@pytest.mark.parametrize(
+    ("changes", "reason"),
+    [
+        ({"height": None}, "node-3 is down"),
+        ({"client_up": 0}, "node-3 is down"),
+        ({"height": 1}, "node-3 is not in sync"),
+        ({"client_height": 1}, "node-3 is not in sync"),
+        ({"raft_index": 1}, "node-3 is not in sync"),
+        ({"raft_term": 5}, "an election is in progress"),
+        ({"leader": 1}, "an election is in progress"),
+        ({"repair_slot_blocks": 5}, "node-3 has another block time"),
+    ],
+)
+def test_no_repair_unless_all_members_are_in_sync(
+    member: Member, caplog: pytest.LogCaptureFixture, changes: t.Any, reason: str
+) -> None:
+    member.changes.update({"node-2": IS_FROZEN, "node-3": changes})
+    assert member.run(400) == []
+    assert caplog.text.count(reason) == 1
+
+
+def test_a_member_that_has_just_returned_costs_the_turn(member: Member) -> None:
+    member.changes["node-2"] = IS_FROZEN
+
+    def return_before_the_turn() -> None:
+        member.changes["node-3"] = {"height": None} if member.clock.now < TURN_AT_S + CYCLE_S - 4 else {}
+
+    assert member.run(250, return_before_the_turn) == [(TURN_AT_S + 2 * CYCLE_S, FROZEN, None)]
+
+
+@pytest.mark.parametrize(
+    ("attribute", "value", "reason"),
+    [
+        ("address", "http://da", "it does not poll"),
+        ("is_pinned", True, "da.start_height is set"),
+        ("is_pruned", True, "below Tail"),
+        ("config", CONFIG._replace(start_files=[("/nonexistent/key", os.R_OK)]), "could not start again"),
+        ("backoff", Backoff(7, 0.0), "repair 7 has not helped"),
+        ("node_id", "of-a-later-cluster", ""),
+    ],
+)
+def test_no_restart_that_would_not_help(
+    member: Member, caplog: pytest.LogCaptureFixture, attribute: str, value: object, reason: str
+) -> None:
+    member.changes["node-2"] = IS_FROZEN
+    setattr(member, attribute, value)
+    assert member.run(400) == [] and reason in caplog.text
+
+
+def test_a_follower_whose_da_node_is_down_is_not_restarted(member: Member) -> None:
+    member.changes["node-2"] = {**IS_FROZEN, "da_node_usable": 0}
+    assert member.run(400) == []
+
+
+@pytest.mark.parametrize(("problem", "cause"), [(IS_FROZEN, FROZEN), (CANNOT_PUBLISH, NOT_PUBLISHING)])
+@pytest.mark.parametrize("others", [["node-1"], ["node-1", "node-3"]], ids=["one is fit", "none is fit"])
+def test_a_leader_hands_over_only_to_a_member_without_its_problem(
+    member: Member, problem: t.Any, cause: str, others: list[str]
+) -> None:
+    member.leader = "node-2"
+    member.changes.update(dict.fromkeys(["node-2", *others], problem))
+    assert member.run(150) == ([] if "node-3" in others else [(TURN_AT_S + CYCLE_S, cause, "node-3")])
+
+
+def test_no_election_if_the_shared_da_node_is_back_before_the_leaders_next_probe(member: Member) -> None:
+    member.leader, member.has_recovered = "node-2", True
+    member.changes["node-2"] = {**CANNOT_PUBLISH}
+    assert member.run(400) == []
+
+
+def test_the_pause_doubles_up_to_an_hour_and_is_reset_after_a_quiet_time() -> None:
+    backoff, pauses = Backoff().with_attempt(0), []
+    for _attempt in range(8):
+        pauses.append(backoff.allowed_at - backoff.at)
+        backoff = backoff.with_attempt(backoff.allowed_at + CYCLE_S)
+    assert pauses == [60, 120, 240, 480, 960, 1920, 3600, 3600]
+    assert backoff.with_attempt(backoff.allowed_at + 1801).attempts == 1
+
+
+@pytest.mark.parametrize(
+    ("result", "heads", "expected"),
+    [("ok", [5, 6], 1), ("unchecked", [5, 6], 1), ("ok", [5, 5], 0), ("unfunded", [5, 6], 0)],
+    ids=["Celestia", "another DA node", "halted DA layer", "no funds"],
+)
+def test_a_da_node_is_usable_if_it_has_new_blocks(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: t.Any, result: str, heads: list[int], expected: int
+) -> None:
+    monkeypatch.setattr(access, "runtime_directory", lambda _unit: str(tmp_path))
+    monkeypatch.setattr(access, "read_head", lambda _settings: heads.pop(0))
+    monkeypatch.setattr(da_client, "probe", lambda _settings: {"result": result, "node": "da", "reason": ""})
+    probe = access.AccessProbe("chain", lambda: da_client.DaSettings(""), slot_blocks=10)
+    probe.poll()
+    probe.poll()
+    metrics = access.read_metrics(tmp_path)
+    assert (metrics["da_node_usable"], metrics["repair_slot_blocks"]) == (expected, 10)
+
+
+def test_the_metrics_of_every_member_are_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    text = b'# HELP evnode_ha_up 1\nevnode_ha_up 1\nevnode_ha_height{chain_id="a} 3"} 17\nevnode_ha_guard_seconds 1.5\n'
+    monkeypatch.setattr(members, "request", lambda *_url, **_limits: Reply(200, text))
+    assert members.read_cluster(CONFIG).members == {name: {"up": 1, "height": 17} for name in NAMES}
