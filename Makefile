@@ -355,6 +355,11 @@ snapshots: standin ## elect a member that has blocks only in a Raft snapshot, N 
 power: standin ## cut the power of all members N times, losing unflushed data; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(call own-lab,power) $(PYTHON) -m lab.chaos.power --block-ms $(BLOCK_MS) $(call count,--losses)
 
+.PHONY: soak
+soak: BLOCK_MS = 250
+soak: $(VENV)/.ready ## inject faults into a busy chain, without an operator; MINUTES=60 EVNODE_BINARY=… DA_COMMAND=… [RETH_BINARY=…]
+	LAB_NAME=$(call own-lab,soak) $(PYTHON) -m lab.soak --minutes $(or $(MINUTES),60) --block-ms $(BLOCK_MS) --seed $(SEED) $(S)
+
 .PHONY: changes
 changes: standin ## change a cluster's membership N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(call own-lab,changes) $(PYTHON) -m lab.chaos.changes $(call count,--changes)

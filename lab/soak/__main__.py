@@ -1,0 +1,156 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`python -m lab.soak`: migrate under traffic, inject a fault every few minutes without an operator, and roll back."""
+
+from __future__ import annotations
+
+import argparse
+import dataclasses
+import json
+import os
+import random
+import shutil
+import sys
+import time
+from collections.abc import Sequence
+from pathlib import Path
+
+from lab import chain, delay, execution, fleet
+from lab.errors import LabError
+from lab.settings import CHECKOUT, from_environment
+from lab.shell import exit_on_sigterm
+from lab.soak import checks, picture
+from lab.soak.cluster import KEPT_S, Cluster
+from lab.soak.faults import FAULTS, shuffle_forever
+from lab.soak.observer import Observer
+from lab.soak.record import Event, Record
+from lab.testkit import alerts, front_ends, history, power
+from lab.testkit.clients import Client
+
+_SETTLE_S = 15.0
+
+
+class Soak:
+    def __init__(self, cluster: Cluster, record: Record, options: argparse.Namespace) -> None:
+        self._cluster, self._record, self._options, self._lab = cluster, record, options, cluster.lab
+        # Each block that changes the state of testapp makes all later headers longer, by gigabytes an hour.
+        self._client = Client(
+            self._lab, self._lab.hosts[0], options.rate, tls_port=front_ends.HOST_PORT, changes_state=False
+        )
+        self._observer = Observer(self._lab, record, self._client)
+
+    def run(self, directory: Path) -> None:
+        cluster, observer, sequencer = self._cluster, self._observer, self._lab.hosts[0]
+        with delay.between_hosts(self._lab, self._options.rtt_ms / 2000), observer.running():
+            with self._client:
+                migration = self._run_playbook("migration")
+                cluster.start_full_node()
+                with alerts.run_prometheus(self._lab, directory, cluster.write_prometheus_config()) as prometheus:
+                    observer.prometheus = prometheus
+                    try:
+                        self._recover(migration)
+                        self._inject_faults()
+                    finally:
+                        observer.prometheus = None
+                if time.time() > migration.ended_at + KEPT_S:
+                    self._record.problems += [f"{name} does not prune" for name in cluster.list_below("lst-prnd-b", 1)]
+                self._client.move_to(sequencer)
+                print(self._run_playbook("rollback", "--tags", "rollback"), flush=True)
+            time.sleep(_SETTLE_S)
+            # If a served block was lost, its height has been signed again by then.
+            history.wait_for_height(self._lab, max(observer.ledger.published) + 1, [sequencer, self._lab.hosts[3]])
+
+    def _run_playbook(self, name: str, *arguments: str) -> Event:
+        event = Event(name, time.time())
+        self._record.events.append(event)
+        try:
+            self._cluster.run(name, *arguments)
+        finally:
+            event.ended_at = time.time()
+        return event
+
+    def _inject_faults(self) -> None:
+        options, rng = self._options, random.Random(self._options.seed)
+        began_at = time.time()
+        end = began_at + 60 * options.minutes
+        for kind in shuffle_forever(options.faults, rng):
+            time.sleep(max(min(began_at + options.interval, end) - time.time(), 0))
+            if (began_at := time.time()) >= end:
+                return
+            self._recover(self._inject(kind, rng))
+
+    def _inject(self, kind: str, rng: random.Random) -> Event:
+        fault, members = FAULTS[kind], self._cluster.members
+        leader = power.wait_for_leader(members)
+        follower = rng.choice([host for host in members.hosts if host != leader])
+        victim, other = (leader, follower) if rng.random() < self._options.leader_share else (follower, leader)
+        self._client.move_to(other if fault.stops_node else victim)
+        time.sleep(1 + rng.random())
+        now, name = time.time(), victim.name if fault.has_victim else ""
+        event = Event(kind, now, name, hits_leader=fault.stops_node and victim == leader, ended_at=now)
+        self._record.events.append(event)
+        with fault.inject(self._lab, victim):
+            time.sleep(rng.choice(fault.durations_s))
+            if not fault.stops_node and power.wait_for_leader(members) != leader:
+                self._record.problems.append(f"the leader changed during a {kind}")
+        event.ended_at = time.time()
+        return event
+
+    def _recover(self, event: Event) -> None:
+        try:
+            self._cluster.wait_until_healthy(event)
+        finally:
+            print(f"{time.strftime('%T', time.localtime(event.began_at))} {event}", flush=True)
+        self._observer.ledger.read_logs(self._cluster.members.hosts)
+
+
+def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m lab.soak", description=__doc__)
+    parser.add_argument("--minutes", type=float, default=60, help="how long to inject faults (MINUTES)")
+    parser.add_argument("--interval", type=float, default=180, help="min seconds from one fault to the next")
+    parser.add_argument("--faults", nargs="+", choices=FAULTS, default=list(FAULTS))
+    parser.add_argument("--leader-share", type=float, default=0.7, help="the share of faults that hit the leader")
+    parser.add_argument("--block-ms", type=int, default=250, help="the chain's block time (BLOCK_MS)")
+    parser.add_argument("--rtt-ms", type=float, default=10)
+    parser.add_argument("--rate", type=float, default=5, help="transactions per second")
+    parser.add_argument("--seed", type=int, default=0)
+    options = parser.parse_args(argv)
+    if not os.environ.get("EVNODE_BINARY") or not os.environ.get("DA_COMMAND"):
+        parser.error("set EVNODE_BINARY and DA_COMMAND, because the stand-ins neither prune nor publish blocks")
+    return options
+
+
+def main(argv: Sequence[str] | None = None) -> int:
+    """Return 0 if the checks have found no problem."""
+    options = _parse(argv)
+    os.environ.update(LAB_HOSTS="5", LAB_DISK="loop", LAB_PACKAGES="haproxy nginx-light")
+    if execution.IS_RETH:
+        os.environ.setdefault("LAB_EXECUTION", "geth on node-1")
+    lab, record = from_environment(), Record(execution.is_enabled())
+    directory = CHECKOUT / "build" / "soak" / lab.name
+    shutil.rmtree(directory, ignore_errors=True)
+    exit_on_sigterm()
+    sys.setswitchinterval(0.001)  # a thread of this process forwards the delayed packets
+    try:
+        cluster = Cluster(lab, directory, options.block_ms)
+        try:
+            Soak(cluster, record, options).run(directory)
+        except LabError as error:
+            record.problems.append(str(error))
+        finally:
+            (directory / "record.json").write_text(json.dumps(dataclasses.asdict(record)), encoding="utf-8")
+            cluster.save_journals()
+    finally:
+        fleet.down(lab)
+    conditions = f"{options.block_ms} ms blocks, {options.rtt_ms:g} ms RTT, {options.rate:g} transactions a second"
+    picture.draw(record, f"{chain.binary(lab).name}: {conditions}", directory / "soak.png")
+    failed, lost = sum(bool(each.error) for each in record.requests), sum(each.is_lost for each in record.requests)
+    print(f"{len(record.block_times)} blocks; {len(record.requests)} requests, {failed} failed, {lost} lost")
+    problems = checks.find_problems(record)
+    print(*(f"PROBLEM: {problem}" for problem in problems), f"The picture and the logs are in {directory}", sep="\n")
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,79 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Find in the record of a soak test what must not happen."""
+
+from __future__ import annotations
+
+import itertools
+import math
+import statistics
+from collections import defaultdict
+from collections.abc import Iterator
+
+from lab.soak.record import Record, Request, Usage
+
+_GOSSIP_S = 0.5
+"""By then, a peered execution client has passed a transaction on."""
+_HELD_S = 3.0
+"""A node takes transactions from its application once a second, and needs as long to notice a lost quorum."""
+_MAX_SILENT_OUTAGE_S = 60.0
+_ALERT_LINGERS_S = defaultdict(lambda: 90.0, EvnodeLeaderChanges=900.0)
+_MIN_LIFETIME_S = 300.0
+_MEMORY_NOISE_KIB, _FILES_NOISE = 2048, 4
+
+
+def find_problems(record: Record) -> list[str]:
+    return [
+        *record.problems,
+        *(str(event) for event in record.events if event.operator_action),
+        *_find_lost_transactions(record),
+        *_find_false_alerts(record),
+        *_find_silent_outages(record),
+        *_find_growth(record),
+    ]
+
+
+def _find_lost_transactions(record: Record) -> Iterator[str]:
+    failures = [event.began_at for event in record.events if event.hits_leader]
+    max_age_s = _GOSSIP_S if record.is_evm else _HELD_S
+
+    def was_held(request: Request) -> bool:
+        return any(-_HELD_S <= failed_at - (request.at + request.seconds) <= max_age_s for failed_at in failures)
+
+    if lost := [request for request in record.requests if request.is_lost and not was_held(request)]:
+        yield f"{len(lost)} accepted transactions that no failing leader held were lost, {_since(record, lost[0].at)}"
+
+
+def _find_false_alerts(record: Record) -> Iterator[str]:
+    for name, times in record.alerts.items():
+        spans = [(event.began_at, (event.healthy_at or math.inf) + _ALERT_LINGERS_S[name]) for event in record.events]
+        if false := [at for at in times if not any(first <= at <= last for first, last in spans)]:
+            yield f"{name} fired without a fault, {_since(record, false[0])}"
+
+
+def _find_silent_outages(record: Record) -> Iterator[str]:
+    pages = [*record.alerts.get("EvnodeNoBlock", []), *record.alerts.get("EvnodeNoQuorum", [])]
+    for before, after in itertools.pairwise(record.block_times):
+        if after - before > _MAX_SILENT_OUTAGE_S and not any(before <= at <= after for at in pages):
+            yield f"no block and no alert for {after - before:.0f} s, {_since(record, before)}"
+
+
+def _find_growth(record: Record) -> Iterator[str]:
+    """Compare each process with itself in the second half, because a reboot would hide a leak."""
+    processes: dict[tuple[str, int], list[Usage]] = defaultdict(list)
+    for sample in record.usage[len(record.usage) // 2 :]:
+        processes[sample.service, sample.pid].append(sample)
+    for (service, _pid), samples in processes.items():
+        if samples[-1].at - samples[0].at < _MIN_LIFETIME_S:
+            continue
+        third = math.ceil(len(samples) / 3)
+        for name, noise in (("memory_kib", _MEMORY_NOISE_KIB), ("files", _FILES_NOISE)):
+            values = [getattr(sample, name) for sample in samples]
+            first, last = statistics.median(values[:third]), statistics.median(values[-third:])
+            if last > first + noise:
+                yield f"{name} of {service} grew from {first:.0f} to {last:.0f}"
+
+
+def _since(record: Record, at: float) -> str:
+    return f"from minute {(at - record.events[0].began_at) / 60:.1f}"

@@ -1,0 +1,117 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Follow the stores, the alerts and the services during a soak test. Afterwards, the blocks would be pruned."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import threading
+import time
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lab import chain, execution, machine
+from lab.errors import LabError
+from lab.execution.traffic import sign_transfer
+from lab.rpc import RpcError
+from lab.settings import Host, Settings
+from lab.soak.record import Record, Request, Usage
+from lab.testkit.alerts import Prometheus
+from lab.testkit.clients import Client
+from lab.testkit.ledger import Ledger
+
+_INTERVAL_S = 2.0
+_SERVICES = ("guard", "watch", "da", "proxy")
+_LOST_AFTER_S = 30.0
+
+
+class Observer:
+    def __init__(self, lab: Settings, record: Record, client: Client) -> None:
+        self._lab, self._record, self._client = lab, record, client
+        self.ledger = Ledger(lab)
+        self.prometheus: Prometheus | None = None
+        self._read_up_to = dict.fromkeys(lab.hosts, 0)
+        self._included: set[bytes] = set()
+        self._sent_again: set[bytes] = set()
+        self._nonce, self._nonce_since = 0, time.time()
+
+    @contextlib.contextmanager
+    def running(self) -> Iterator[None]:
+        """Poll in this context, and complete the record at its end. An error in a poll is raised there."""
+        stopped = threading.Event()
+
+        def poll_until_stopped() -> None:
+            while not stopped.wait(_INTERVAL_S):
+                self._poll()
+
+        with ThreadPoolExecutor(1) as pool:
+            polling = pool.submit(poll_until_stopped)
+            try:
+                yield
+            finally:
+                stopped.set()
+                polling.result()
+                self._complete_record()
+
+    def _poll(self) -> None:
+        for host in filter(machine.is_on, self._lab.hosts):
+            with contextlib.suppress(RpcError):
+                self._read_blocks(host)
+            with contextlib.suppress(OSError, LabError):
+                self._read_usage(host)
+        if prometheus := self.prometheus:
+            with contextlib.suppress(TimeoutError):
+                for name in prometheus.firing():
+                    self._record.alerts.setdefault(name, []).append(time.time())
+
+    def _read_blocks(self, host: Host) -> None:
+        with contextlib.closing(chain.node(self._lab, host)) as node:
+            head = node.height()
+            # After a power loss, a store can end below what it has served.
+            first = max(min(self._read_up_to[host], head), node.metadata("lst-prnd-b") + 1)
+            for height in range(first, head + 1):
+                block = node.block(height)
+                self.ledger.published[height].add(block.time_ns)
+                self._read_up_to[host] = height
+                if not self._record.is_evm:
+                    self._included.update(block.transactions)
+            if self._record.is_evm and node.is_leader() is not False:
+                self._follow_nonce(host)
+
+    def _follow_nonce(self, host: Host) -> None:
+        """Count what the client has executed. Send a lost transaction again, because it blocks all later ones."""
+        (sender,) = execution.accounts()
+        nonce = int(execution.call_rpc(host, "eth_getTransactionCount", sender, "latest"), 16)
+        if nonce > self._nonce:
+            self._included.update(bytes(sign_transfer(each).raw_transaction) for each in range(self._nonce, nonce))
+            self._nonce, self._nonce_since = nonce, time.time()
+        elif nonce == self._nonce and time.time() > self._nonce_since + _LOST_AFTER_S:
+            missing, self._nonce_since = sign_transfer(nonce), time.time()
+            if not execution.call_rpc(host, "eth_getTransactionByHash", missing.hash.to_0x_hex()):
+                self._sent_again.add(bytes(missing.raw_transaction))
+                self._client.send_again(bytes(missing.raw_transaction))
+
+    def _read_usage(self, host: Host) -> None:
+        for service in _SERVICES:
+            for pid in machine.pids(host, f"evnode-{service}-{self._lab.layout.unit}.service"):
+                if found := re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{pid}/status").read_text(encoding="utf-8")):
+                    files = len(os.listdir(f"/proc/{pid}/fd"))
+                    self._record.usage.append(
+                        Usage(time.time(), f"{service} on {host.name}", pid, int(found[1]), files)
+                    )
+
+    def _complete_record(self) -> None:
+        self.ledger.read_da()
+        self._record.problems += self.ledger.describe_second_blocks()
+        # The first block has the time of the genesis.
+        self._record.block_times = [min(times) / 1e9 for _height, times in sorted(self.ledger.published.items())][1:]
+        lost = {each.transaction for each in self._client.sent} - self._included | self._sent_again
+        for each in self._client.sent:
+            is_lost = not each.error and each.transaction in lost
+            self._record.requests.append(Request(each.at, each.seconds, each.error, is_lost))
+            if is_lost:
+                lost.remove(each.transaction)
