@@ -5,6 +5,7 @@ major_changes:
     no longer freezes under traffic. An existing cluster gets both with ``restart``. ``evnode_da_polling`` turns polling off.
 minor_changes:
   - A frozen DA-included height is a notice instead of ``degraded``, unless the member prunes blocks.
+  - A planned leadership transfer waits up to 8 s, until the new leader has had time to read the last DA submission.
   - The DA monitor runs on every member, also without ``evnode_watch_port``.
 bugfixes:
   - >-

@@ -90,8 +90,13 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
         if member.successor:
             drain = plan_drain(member.profile, member.intake_ports, stops_client=False)
             stack.enter_context(drain_clients(drain, node, clock=clock))
-            _require_turn(config, member, node, clock)
-            elect_successor(member, node, clock)
+            elect_successor(
+                member,
+                node,
+                clock,
+                max_wait_s=config.turns.spare_blocks(int(node.state()["height"])) * member.profile["block_time_s"],
+                last_check=lambda: _require_turn(config, member, node, clock),
+            )
         # A former leader exits, and may hang. This also skips the restart delay.
         systemd.reset_failed(member.service)
         systemd.restart(member.service)

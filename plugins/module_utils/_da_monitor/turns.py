@@ -35,6 +35,14 @@ class Turns(t.NamedTuple):
     def may_stop(self, height: int) -> bool:
         return self._slot(height) <= 1
 
+    def spare_blocks(self, height: int) -> int:
+        """Return for how many blocks this member can wait, and still have a quarter of a slot for its last check."""
+        return max(2 * self.slot_blocks - math.ceil(self.slot_blocks / 4) - 1 - self._elapsed_blocks(height), 0)
+
     def _slot(self, height: int) -> int:
-        """Return the number of slots since this member's turn began."""
-        return (height // self.slot_blocks - _SLOTS_PER_TURN * self.position) % (_SLOTS_PER_TURN * self.members)
+        return self._elapsed_blocks(height) // self.slot_blocks
+
+    def _elapsed_blocks(self, height: int) -> int:
+        """Return the number of blocks since this member's turn began."""
+        turn_blocks = _SLOTS_PER_TURN * self.slot_blocks
+        return (height - turn_blocks * self.position) % (turn_blocks * self.members)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import math
+import typing as t
 
 from .._node.raft_probe import RaftProbeError, query_member, trigger_election
 from .._node.rpc import NodeClient, RpcError
@@ -15,6 +16,7 @@ from .._system import journal
 from .._system.errors import HaError
 from .._system.playbook import playbook_command
 from .._system.wait import Clock, wait_until
+from .da_window import DaWindow
 from .member import Member
 
 _POLL_INTERVAL_S = 0.01
@@ -22,24 +24,40 @@ _IDLE_BLOCK_TIMES = 3
 """After this many block times without a block, the chain counts as idle."""
 _ELECTION_TIMEOUT_S = 10
 """The successor starts its election immediately, and must have won it within this time."""
+_DA_WINDOW_TIMEOUT_S = 8.0
+"""The client ports are closed meanwhile, and a leader that submits without a pause leaves no window."""
 
 
 class TransferError(HaError):
     """Leadership was not transferred."""
 
 
-def elect_successor(member: Member, node: NodeClient, clock: Clock) -> int:
+def elect_successor(
+    member: Member,
+    node: NodeClient,
+    clock: Clock,
+    *,
+    max_wait_s: float = _DA_WINDOW_TIMEOUT_S,
+    last_check: t.Callable[[], None] = lambda: None,
+) -> int:
     """Trigger an election on the successor, and return the last Raft index before it.
 
     The election is triggered right after a block. The leader appends nothing to its Raft log then, so the successor has
     the whole log and wins. It produces the next block two block times later, however early in that interval it is
     elected. An idle lazy chain appends nothing either, so a leader that produces no blocks is replaced without one.
+
+    It first waits up to ``max_wait_s`` for a block after which the successor has read all DA submissions.
+    ``last_check`` runs after that wait, and can cancel the transfer by raising.
     """
     address = next(other["raft_address"] for other in member.others if other["name"] == member.successor)
     journal.append(member.journal, member.run, "relieving", {"successor": member.successor})
     block_time_s = float(member.profile.get("block_time_s") or 1)
     height = index = lag = 0
     grown_at, began_at = -math.inf, clock.monotonic()
+    window = DaWindow(node, block_time_s, float(member.profile.get("da_block_time_s") or 0))
+
+    def is_idle() -> bool:
+        return clock.monotonic() - max(grown_at, began_at) > _IDLE_BLOCK_TIMES * block_time_s
 
     def can_elect_now() -> bool:
         nonlocal height, grown_at, index, lag
@@ -48,10 +66,17 @@ def elect_successor(member: Member, node: NodeClient, clock: Clock) -> int:
             height, grown_at = newest, now if height else grown_at  # the first block may be old
         index = query_member(member.me["raft_address"]).last_index
         lag = index - query_member(address).last_index
-        is_idle = now - max(grown_at, began_at) > _IDLE_BLOCK_TIMES * block_time_s
-        return lag <= 0 and (is_idle or now - grown_at < block_time_s / 2)
+        return lag <= 0 and (is_idle() or now - grown_at < block_time_s / 2)
 
     try:
+        wait_until(
+            lambda: can_elect_now() and (is_idle() or window.is_open(height)),
+            bool,
+            timeout=min(max_wait_s, _DA_WINDOW_TIMEOUT_S),
+            interval=_POLL_INTERVAL_S,
+            clock=clock,
+        )
+        last_check()
         wait_until(
             can_elect_now,
             bool,

@@ -16,9 +16,13 @@ def included_height(node: NodeClient) -> int:
     return node.metadata("d") or 0
 
 
+def submitted_heights(node: NodeClient) -> tuple[int, int]:
+    """Return the heights up to which headers, and data, have been submitted. Followers learn them through Raft."""
+    return node.metadata("last-submitted-header-height") or 0, node.metadata("last-submitted-data-height") or 0
+
+
 def submitted_height(node: NodeClient) -> int:
-    """Return the height up to which headers and data have been submitted. Followers learn it through Raft."""
-    return min(node.metadata(f"last-submitted-{part}-height") or 0 for part in ("header", "data"))
+    return min(submitted_heights(node))
 
 
 def read_progress(node: NodeClient) -> dict[str, t.Any]:

@@ -20,7 +20,15 @@ if t.TYPE_CHECKING:
     from .._da_monitor import service as _service  # noqa: F401 - Ansible sends only the files that it sees imported
     from .._member.member import Member
 
-_PROFILE_KEYS = ("unit", "rpc_address", "block_time_s", "longest_interval_s", "scrape_interval_s", "client_ports")
+_PROFILE_KEYS = (
+    "unit",
+    "rpc_address",
+    "block_time_s",
+    "da_block_time_s",
+    "longest_interval_s",
+    "scrape_interval_s",
+    "client_ports",
+)
 _MEMBER_KEYS = ("name", "node_id", "address", "raft_address")
 
 

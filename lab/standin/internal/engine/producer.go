@@ -245,15 +245,15 @@ func (p *producer) takeTxs(ctx context.Context) error {
 	return nil
 }
 
-// submit sends one blob per DA block time in place of the new blocks. What was accepted at one DA block counts as
-// included at the next.
+// submit sends one blob in place of the new blocks, every 1.25 DA block times as ev-node does. What was accepted at one
+// submission counts as included at the next.
 func (p *producer) submit(ctx context.Context) error {
 	store, client := p.env.Store, p.env.daClient()
 	// The included height advances one block at a time, so a leader cannot skip the blocks that it never read as a follower.
 	_, hasIncluded := store.Counter(chainstore.DAIncluded)
 	_, hasSubmitted := store.Counter(chainstore.LastSubmittedHeader)
 	frozen := hasSubmitted && !hasIncluded && p.env.Raft != nil && client.Read(ctx, p.env.daStartHeight()) != nil
-	for sleep(ctx, p.env.Config.DA.BlockTime) {
+	for sleep(ctx, p.env.Config.DA.BlockTime*5/4) {
 		submitted, _ := store.Counter(chainstore.LastSubmittedHeader)
 		if !frozen {
 			_ = p.env.include(ctx, client, submitted) // the submission logs a DA node that fails

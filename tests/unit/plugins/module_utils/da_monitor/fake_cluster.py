@@ -44,6 +44,9 @@ class FakeCluster:
     def raft_node(self) -> dict[str, t.Any]:
         return {"is_leader": self.leader == "node-2", "node_id": self.node_id}
 
+    def state(self) -> dict[str, int]:
+        return {"height": self.poll_height()}
+
     def poll_height(self) -> int:
         return self.metrics("node-2")["height"]
 

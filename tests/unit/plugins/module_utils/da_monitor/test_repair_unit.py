@@ -43,6 +43,11 @@ class Host(FakeCluster):
         finally:
             self.steps.append("open")
 
+    def elect(self, member: t.Any, *_arguments: object, max_wait_s: float, last_check: t.Callable[[], None]) -> None:
+        self.clock.sleep(max_wait_s)
+        last_check()
+        self.steps.append(f"elect {member.successor}")
+
     def restart(self, _service: str) -> None:
         self.steps.append("restart" if lock.read(self.lock).get("is_repair") else "restart without the lock")
 
@@ -70,7 +75,7 @@ def host(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock, tmp_path: Path)
         "read_cluster": fake.read,
         "plan_drain": lambda *_arguments, stops_client: None,
         "drain_clients": fake.drain,
-        "elect_successor": lambda member, *_arguments: fake.steps.append(f"elect {member.successor}"),
+        "elect_successor": fake.elect,
         "systemd": types.SimpleNamespace(reset_failed=lambda _service: None, restart=fake.restart),
     }.items():
         monkeypatch.setattr(repair_unit, name, replacement)

@@ -4,6 +4,8 @@
 
 from __future__ import annotations
 
+import math
+
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import election
@@ -52,6 +54,30 @@ class Cluster:
         return {"is_leader": self.ended_at is None, "node_id": "node-1"}
 
 
+class PublishingCluster(Cluster):
+    """Its leader submits every ``interval_s``, and its blocks have transactions until ``busy_until_s``."""
+
+    def __init__(self, clock, block_time_s, interval_s, phase_s, busy_until_s):
+        super().__init__(clock)
+        self.block_time_s, self.busy_until_s = block_time_s, busy_until_s
+        self.submissions = [phase_s + interval_s * number for number in range(-10, 100)]
+
+    def height(self, at=None):
+        return 1000 + math.floor((self.clock.now if at is None else at) / self.block_time_s)
+
+    def last_submission(self, at):
+        return max(each for each in self.submissions if each <= at)
+
+    def metadata(self, key):
+        submitted = self.height(self.last_submission(self.clock.now))
+        if "data" in key and not self.block(submitted + 1)["txs"]:
+            return self.height()
+        return submitted
+
+    def block(self, height):
+        return {"txs": [b"tx"] if height <= self.height(self.busy_until_s) else []}
+
+
 @pytest.fixture
 def transfer(tmp_path, fake_clock, monkeypatch, commands):
     """Transfer leadership from node-1 to node-3."""
@@ -59,14 +85,15 @@ def transfer(tmp_path, fake_clock, monkeypatch, commands):
     for command in ("systemctl", "systemd-run", "nft", "journalctl"):
         commands.answer([command])
 
-    def call(ports=(), client_ports=(), check=False, **more):
-        cluster = Cluster(fake_clock, **more)
+    def call(ports=(), client_ports=(), check=False, cluster=None, timing=(), **more):
+        cluster = cluster or Cluster(fake_clock, **more)
         monkeypatch.setattr(election, "query_member", cluster.ask)
         monkeypatch.setattr(restart, "query_member", cluster.ask)
         monkeypatch.setattr(election, "trigger_election", cluster.stand_for_election)
         members = [{"name": f"node-{number}", "raft_address": f"node-{number}:5001"} for number in (1, 2, 3)]
         profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "client_ports": client_ports}
         profile.update(block_time_s=INTERVAL_S, scrape_interval_s=1.0, longest_interval_s=60)  # of a lazy chain
+        profile.update(timing)
         places = {"intake_ports": ports, "state_dir": str(tmp_path)}
         member = Member(profile, {"members": members}, "node-1", successor="node-3", **places)
         return cluster, lambda: transfer_leadership.transfer_leadership(
@@ -90,6 +117,33 @@ def test_the_election_is_triggered_right_after_a_block(transfer, fake_clock):
     assert address == "node-3:5001" and after_block_s < 0.1  # not at 0.7 s, when this began
     # And this member is a follower again.
     assert fake_clock.now > cluster.ended_at + 2
+
+
+@pytest.mark.parametrize("block_time_s", [0.1, 0.25, 0.5, 1.0])
+@pytest.mark.parametrize("phase_s", [0.06, 0.41, 0.66, 1.13])
+@pytest.mark.parametrize("busy_until_s", [0.5, 100], ids=["drained", "under traffic"])
+def test_the_successor_has_polled_since_the_last_da_submission(
+    transfer, fake_clock, block_time_s, phase_s, busy_until_s
+):
+    cluster = PublishingCluster(fake_clock, block_time_s, 1.25, phase_s, busy_until_s)
+    assert transfer(cluster=cluster, timing={"block_time_s": block_time_s, "da_block_time_s": 1.0})[1]()
+    assert cluster.ended_at - cluster.last_submission(cluster.ended_at) >= 1.0
+
+
+def test_the_election_waits_for_data_that_is_submitted_after_its_header(transfer, fake_clock):
+    cluster = PublishingCluster(fake_clock, 0.25, 1.25, 0.06, 0.5)
+    headers, data_at = cluster.metadata, 1.0  # the headers alone would allow an election at 1.25 s
+    cluster.metadata = lambda key: (
+        headers(key) if "header" in key else cluster.height(None if fake_clock.now > data_at else -0.25)
+    )
+    assert transfer(cluster=cluster, timing={"block_time_s": 0.25, "da_block_time_s": 1.0})[1]()
+    assert data_at + 1.0 <= cluster.ended_at < 8
+
+
+def test_a_leader_that_submits_without_a_pause_is_replaced_after_a_timeout(transfer, fake_clock):
+    cluster = PublishingCluster(fake_clock, 1.0, 0.25, 0.1, 100)
+    assert transfer(cluster=cluster, timing={"da_block_time_s": 1.0})[1]()
+    assert cluster.ended_at == pytest.approx(9, abs=0.1)
 
 
 @pytest.mark.parametrize(
