@@ -26,6 +26,8 @@ _ELECTION_TIMEOUT_S = 10
 """The successor starts its election immediately, and must have won it within this time."""
 _DA_WINDOW_TIMEOUT_S = 8.0
 """The client ports are closed meanwhile, and a leader that submits without a pause leaves no window."""
+_DA_WINDOW_MAX_BLOCK_TIME_S = 2.0
+"""With slower blocks, that wait, the drain and the election could take longer than the proxy holds requests."""
 
 
 class TransferError(HaError):
@@ -72,7 +74,7 @@ def elect_successor(
         wait_until(
             lambda: can_elect_now() and (is_idle() or window.is_open(height)),
             bool,
-            timeout=min(max_wait_s, _DA_WINDOW_TIMEOUT_S),
+            timeout=min(max_wait_s, _DA_WINDOW_TIMEOUT_S if block_time_s <= _DA_WINDOW_MAX_BLOCK_TIME_S else 0),
             interval=_POLL_INTERVAL_S,
             clock=clock,
         )

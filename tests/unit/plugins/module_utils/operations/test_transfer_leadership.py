@@ -146,6 +146,12 @@ def test_a_leader_that_submits_without_a_pause_is_replaced_after_a_timeout(trans
     assert cluster.ended_at == pytest.approx(9, abs=0.1)
 
 
+def test_a_slow_chain_keeps_its_clients_waiting_no_longer(transfer, fake_clock):
+    cluster = PublishingCluster(fake_clock, 5.0, 7.5, 0.1, 100)
+    assert transfer(cluster=cluster, timing={"block_time_s": 5.0, "da_block_time_s": 6.0})[1]()
+    assert cluster.ended_at == pytest.approx(5, abs=0.1)
+
+
 @pytest.mark.parametrize(
     ("ports", "client_ports", "nft", "closes"),
     [([9090], [], None, True), ([], [9090], "/usr/sbin/nft", True), ([], [9090], None, False)],
