@@ -39,9 +39,9 @@ def download_backup(lab: Settings, outcome: Outcome, tar: Path) -> int:
     return int(path.rpartition("-")[2])
 
 
-def upload_backup(host: Host, tar: Path) -> None:
-    machine.execute(host, ["mkdir", "-m", "700", BACKUP])
-    archive.unpack(host, tar, BACKUP)
+def upload_backup(host: Host, tar: Path, directory: str = BACKUP) -> None:
+    machine.execute(host, ["mkdir", "-m", "700", directory])
+    archive.unpack(host, tar, directory)
 
 
 def destroy_members(lab: Settings) -> None:

@@ -22,9 +22,10 @@ from lab.testkit.playbook import Controller
 pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: RETH_BINARY is not set")
 
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy"
+PACKAGES = "haproxy bindfs"
 DISK = "loop"
 RATE = 3
+SHARE = "/mnt/share"
 
 
 @pytest.fixture(scope="module")
@@ -67,6 +68,12 @@ def abandon_block_on(cluster, controller, hosts):
         if height := abandoned_block.cut_off(cluster, leader):
             return leader, height
     pytest.fail("no leader has abandoned a block")
+
+
+def mount_share(host):
+    """A FUSE mount stands in for a network share: neither has O_TMPFILE."""
+    script = f"test -e /dev/fuse || mknod /dev/fuse c 10 229; mkdir -p /srv/export {SHARE}; bindfs /srv/export {SHARE}"
+    machine.execute(host, ["sh", "-ec", f"{script} </dev/null >/dev/null"])
 
 
 def test_migration(controller, traffic):
@@ -126,7 +133,9 @@ def test_power_loss_of_all_members(cluster, note, extra_s):
 
 
 def test_backup_and_rollback(cluster, controller, directory, traffic):
-    recovery.download_backup(cluster, run(controller, "backup"), directory / "backup.tar")
+    fleet.run_on_each(cluster.hosts, mount_share)
+    backup = run(controller, "backup", "-e", f"evnode_backup_dir={SHARE}/backups")
+    recovery.download_backup(cluster, backup, directory / "backup.tar")
     run(controller, "rollback")
 
 
@@ -139,8 +148,9 @@ def test_restore(lab, cluster, controller, directory, note):
     for _round in range(3):  # the chain grows meanwhile
         history.wait_for_height(cluster, history.height(cluster, cluster.hosts[0]), [witness], timeout=900)
     recovery.destroy_members(cluster)
-    recovery.upload_backup(cluster.hosts[0], directory / "backup.tar")
-    restore.restore(note)
+    mount_share(cluster.hosts[0])
+    recovery.upload_backup(cluster.hosts[0], directory / "backup.tar", f"{SHARE}/backup")
+    restore.restore(note, evnode_restore_from=f"{SHARE}/backup")
 
 
 def test_migration_by_copy(controller, traffic):
