@@ -164,6 +164,7 @@ def test_cutover_rolls_back_if_two_members_cannot_start(
     note(f"two that cannot start: {outcome.seconds:.0f} s to the rollback's end")
 
 
+@pytest.mark.extended
 def test_cutover_rolls_back_if_the_joiners_crash_in_every_mode(
     lab: Settings, controller: Controller, chain_so_far: list[Block], note: Callable[[str], None]
 ) -> None:

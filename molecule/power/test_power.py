@@ -44,6 +44,7 @@ def test_the_chain_continues_after_a_power_loss_of_all_members(
     note(str(loss))
 
 
+@pytest.mark.extended
 def test_a_crash_looping_member_signs_nothing_and_is_rebuilt(
     lab: Settings, controller: Controller, ledger: Ledger
 ) -> None:

@@ -113,6 +113,7 @@ def test_upkeep_of_a_follower(lab, note):
     assert {procfs.status(pid)["CapEff"].strip("0") for pid in pids} == {""}
 
 
+@pytest.mark.extended
 def test_a_broken_path_is_reported_and_repaired(lab, controller):
     leader = power.wait_for_leader(lab)
     first, second = (host for host in lab.hosts if host != leader)

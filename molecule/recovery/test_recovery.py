@@ -84,6 +84,7 @@ def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, 
     assert find_problems(cluster) == []
 
 
+@pytest.mark.extended
 def test_a_halt_without_the_sequencer_host_ends_with_a_new_binary_on_all_members(
     cluster: Settings, controller: Controller, directory: Path
 ) -> None:

@@ -55,7 +55,7 @@ def kill_the_leader(lab):
     ("overrides", "error"),
     [
         ({"rpc.address": "127.0.0.1:7332"}, "changes the port in rpc.address"),
-        ({"pruning.pruning_mode": "All"}, "invalid pruning mode"),
+        pytest.param({"pruning.pruning_mode": "All"}, "invalid pruning mode", marks=pytest.mark.extended),
     ],
 )
 def test_refused_before_anything_is_written(controller, overrides, error):
@@ -125,11 +125,12 @@ def test_a_value_that_fails_only_on_a_leader(lab, controller):
     kill_the_leader(lab)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("task", "tags"),
     [
         ("Restart the member and wait until it is in sync", "all"),
-        pytest.param("Read the members' Raft timeouts again", "restart", marks=pytest.mark.extended),
+        ("Read the members' Raft timeouts again", "restart"),
     ],
 )
 def test_a_killed_controller_leaves_a_quorum_and_one_run_repairs_the_rest(lab, controller, task, tags):
@@ -170,6 +171,7 @@ def test_a_da_repair_leaves_no_start_height_behind(lab, controller):
     assert "needs a restart" not in outcome.text and "da.start_height is" not in outcome.text, outcome.tail()
 
 
+@pytest.mark.extended
 def test_maintenance(lab, controller):
     member = power.wait_for_leader(lab)
     others, name = [host for host in lab.hosts if host != member], f"evnode_maintenance={member.name}"
