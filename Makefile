@@ -235,7 +235,7 @@ unit-oldest unit-next: unit-%:
 	python=.venv-$*/bin/python
 	if [ -x "$$python" ]; then
 	    echo "--- $$($$python --version), ansible-core $$($$python -c 'import ansible.release as r; print(r.__version__)')"
-	    $$python $(PYTEST) $(ANSIBLE_TESTS)
+	    $$python $(PYTEST) $(filter-out $(LEFT_OUT_$*),$(ANSIBLE_TESTS))
 	fi
 
 .PHONY: unit-target
@@ -273,7 +273,9 @@ test: ## run the quick suite: linters, unit tests with one Python, model check, 
 	.ci/tools test
 	$(call together,$(VENV)/.ready standin image,quick-scenarios unit-systemd unit-members unit-others model quick-lint)
 
+# The role tests take the most CPU time, and the scenarios already run the roles with a recent ansible-core.
 .PHONY: test-all
+test-all: export LEFT_OUT_next := tests/unit/roles
 test-all: ## run what CI runs: linters, unit tests, model check, conformance, scenarios
 	.ci/tools
 	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)

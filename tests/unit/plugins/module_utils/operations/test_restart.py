@@ -420,7 +420,7 @@ def test_client_ports_that_a_handover_has_closed_are_reopened(restart, leader):
 @pytest.mark.parametrize(
     ("heights", "min_s", "max_s"),
     [([9997, 9998, 9999], 0, 1), (range(0, 10001, 100), 190, 200), ([1, 2, 3], 30, 35), (range(9000), 600, 605)],
-    ids=["in sync", "catches up", "stands still", "too slow"],
+    ids=["in sync", "catches up", "stalls", "too slow"],
 )
 def test_a_member_that_was_away_gets_time_for_its_backlog(restart, fake_clock, monkeypatch, heights, min_s, max_s):
     monkeypatch.setattr(seal, "highest_block", lambda *_arguments: Proof(10000, None))
