@@ -20,7 +20,7 @@ from lab import chain, delay, execution, fleet
 from lab.errors import LabError
 from lab.settings import CHECKOUT, from_environment
 from lab.shell import exit_on_sigterm
-from lab.soak import checks, picture
+from lab.soak import checks, picture, summary
 from lab.soak.cluster import KEPT_S, Cluster
 from lab.soak.faults import FAULTS, shuffle_forever
 from lab.soak.observer import Observer
@@ -147,6 +147,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     picture.draw(record, f"{chain.binary(lab).name}: {conditions}", directory / "soak.png")
     failed, lost = sum(bool(each.error) for each in record.requests), sum(each.is_lost for each in record.requests)
     print(f"{len(record.block_times)} blocks; {len(record.requests)} requests, {failed} failed, {lost} lost")
+    print(summary.format_table(record))
     problems = checks.find_problems(record)
     print(*(f"PROBLEM: {problem}" for problem in problems), f"The picture and the logs are in {directory}", sep="\n")
     return 1 if problems else 0

@@ -15,7 +15,7 @@ from lab.soak.record import Record, Request, Usage
 
 _GOSSIP_S = 0.5
 """By then, a peered execution client has passed a transaction on."""
-_HELD_S = 3.0
+HELD_S = 3.0
 """A node takes transactions from its application once a second, and needs as long to notice a lost quorum."""
 _MAX_SILENT_OUTAGE_S = 60.0
 _ALERT_LINGERS_S = defaultdict(lambda: 90.0, EvnodeLeaderChanges=900.0)
@@ -36,10 +36,10 @@ def find_problems(record: Record) -> list[str]:
 
 def _find_lost_transactions(record: Record) -> Iterator[str]:
     failures = [event.began_at for event in record.events if event.hits_leader]
-    max_age_s = _GOSSIP_S if record.is_evm else _HELD_S
+    max_age_s = _GOSSIP_S if record.is_evm else HELD_S
 
     def was_held(request: Request) -> bool:
-        return any(-_HELD_S <= failed_at - (request.at + request.seconds) <= max_age_s for failed_at in failures)
+        return any(-HELD_S <= failed_at - (request.at + request.seconds) <= max_age_s for failed_at in failures)
 
     if lost := [request for request in record.requests if request.is_lost and not was_held(request)]:
         yield f"{len(lost)} accepted transactions that no failing leader held were lost, {_since(record, lost[0].at)}"

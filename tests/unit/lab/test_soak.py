@@ -10,6 +10,7 @@ import pytest
 
 from lab.soak.checks import find_problems
 from lab.soak.record import Event, Record, Request, Usage
+from lab.soak.summary import format_table
 
 KILL = Event("kill", 100, "node-1", hits_leader=True, ended_at=100, healthy_at=130)
 
@@ -44,3 +45,13 @@ def usage(memory_step, files_step, restart_every=100):
 def test_problems(seen, problem):
     found = find_problems(Record(**{"is_evm": False, "events": [KILL], **seen}))
     assert [str(problem) in text for text in found] == ([True] if problem else [])
+
+
+def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_repairs():
+    events = [Event("migration", 90), KILL, Event("kill", 110, "node-2", hits_leader=True)]
+    block_times = [at for at in range(90, 130) if at not in (101, 111, 120, 121, 122)]
+    requests = [Request(91, 6.0, "status 502", is_lost=False), *lost_at(99), Request(120, 3.5, None, is_lost=False)]
+    assert format_table(Record(False, events, block_times, requests)).splitlines()[2:] == [
+        "| kill of the leader | 2 | 3.0 s | 4.0 s | 3.5 s | 0 | 1 |",
+        "| migration | 1 | 1.0 s | 1.0 s | 6.0 s | 1 | 0 |",
+    ]
