@@ -11,6 +11,8 @@ minor_changes:
 bugfixes:
   - Programs and containers on a member, such as nginx, and ports that a NAT rule redirects now reach the leader through the
     client proxy. Their transactions were accepted by a follower and never included, or their connections were reset.
+  - A request that was on its way to the leader when that host failed could wait ten minutes for its error. It now gets one
+    after 28 s at most.
   - A reload or restart of ``nftables.service`` no longer lets clients reach a follower.
   - A leader whose RPC is slow keeps its clients for up to 30 s, while Raft shows that it still leads.
   - HAProxy is installed although dpkg is locked for some minutes or an apt source is broken. Otherwise the run prints why.

@@ -27,6 +27,7 @@ STOP_TIMEOUT_S = 10
 MAX_CONNECTIONS = 20000
 HAS_KEEPALIVE_OPTIONS = (2, 4, 12)
 _RETRY_MS = 300
+_PEERED_ACK_TIMEOUT_S = 10
 _BUFFER_BYTES = 65536
 _MAX_HOPS = 60  # below the 101 headers that HAProxy accepts
 _HOP_HEADER, _PORT_HEADER = "X-Evnode-Proxy", "X-Evnode-Proxy-Port"
@@ -166,10 +167,19 @@ def _render_clients(proxy: Proxy) -> list[str]:
     ]
 
 
+def _limit_unacknowledged(*, may_be_held: bool) -> str:
+    """Return the option that ends a request to a host that is gone. HAProxy ignores it in ``default-server``.
+
+    The kernel also counts the time in which another proxy holds a large request, and so does not read it.
+    """
+    return f"tcp-ut {HOLD_S if may_be_held else _PEERED_ACK_TIMEOUT_S}s"
+
+
 def _list_servers(proxy: Proxy) -> list[str]:
     """A server has no port, so HAProxy uses the one to which the client has connected."""
     return [
         f"    server {address} {bracket_host(address)}:+0 source {bracket_host(proxy.source_for(address))}:0"
+        f" {_limit_unacknowledged(may_be_held=not proxy.is_peered)}"
         for address in proxy.members.values()
     ]
 
@@ -177,7 +187,7 @@ def _list_servers(proxy: Proxy) -> list[str]:
 def _check(proxy: Proxy, options: str) -> list[str]:
     return [
         "    option httpchk GET /leader",
-        f"    default-server check port {proxy.watch_port} inter {_RETRY_MS}ms rise 1 tcp-ut 5s {options}",
+        f"    default-server check port {proxy.watch_port} inter {_RETRY_MS}ms rise 1 {options}",
     ]
 
 
@@ -228,11 +238,11 @@ def _render_relayed(unit: str, proxy: Proxy, backend: str) -> list[str]:
         f"    http-request set-header {KEY_HEADER} '%[str({proxy_key.MAP_ENTRY}),map({proxy_key.key_path(unit)})]'",
         f"    http-request set-header {_PORT_HEADER} %[dst_port]",
         *_DELAY_DETOURS,
-        f"    default-server tcp-ut 5s{' on-marked-down shutdown-sessions' if is_for_websockets else ''}",
+        *(["    default-server on-marked-down shutdown-sessions"] if is_for_websockets else []),
         *_prefer_leader(list(ports) if is_for_websockets else []),
         *(
             f"    server {address} {join_address(address, port)} source {bracket_host(proxy.address)}:0"
-            f" track {backend}/{address}"
+            f" track {backend}/{address} {_limit_unacknowledged(may_be_held=True)}"
             for address, port in ports.items()
         ),
         _HOLD,

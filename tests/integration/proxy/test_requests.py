@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_rules
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_config, proxy_rules
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_peers, drain
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionClient, ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
@@ -208,3 +208,28 @@ def test_a_request_outlasts_a_disagreement_about_the_leader(make_world):
             host.load_rules("delete table ip stale")
         assert passed_on.result() == 202
     assert world.receivers() == ["c"]
+
+
+@pytest.mark.parametrize("options", [{}, {"listen": "loopback"}, {"is_peered": True}], ids=str)
+def test_a_request_that_a_cut_off_leader_never_acknowledges_gets_an_error(make_world, monkeypatch, options):
+    for name in ("HOLD_S", "_PEERED_ACK_TIMEOUT_S"):
+        monkeypatch.setattr(proxy_config, name, 3)
+    world = make_world(**options)
+    world.elect("c")
+    rule = f"iif eth0 tcp dport {{ {PORTS[0]}, {OWN_PORT} }} tcp flags & syn == 0 drop"
+    world.c.load_rules(f"table inet cut {{ chain cut {{ type filter hook prerouting priority -400; {rule}; }}; }}")
+    assert post(world.a.connect(world.loopback) if "listen" in options else world.connect()) == 502
+
+
+def test_a_request_that_fills_the_drained_leaders_buffers_is_held_too(make_world, monkeypatch):
+    monkeypatch.setattr(proxy_config, "_PEERED_ACK_TIMEOUT_S", 1)
+    world = make_world()
+    world.elect("c")
+    with world.c.inside():
+        drain.close_client_ports("c", PORTS, "")
+    with ThreadPoolExecutor() as pool:
+        held = pool.submit(post, world.connect(), b"x" * 10**7)
+        with pytest.raises(TimeoutError):
+            held.result(timeout=4)
+        world.elect("b")
+        assert held.result() == 202
