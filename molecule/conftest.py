@@ -5,8 +5,8 @@
 
 A scenario's module may set `LAYOUT` (the name of a lab layout), `HOSTS` (the number of hosts, default five), `DEBIAN`
 (the hosts' release), `PACKAGES` (additional Debian packages), `VOLATILE` (False for a real fsync), `DISK` (`loop` for
-real power losses), `EXECUTION` (an execution client), `SETTINGS` (inventory variables for the members' group) and
-`ANSIBLE` (another virtual environment whose ansible-core is used).
+real power losses), `EXECUTION` (an execution client), `NODE_SETTINGS` (the sequencer's evnode.yaml), `SETTINGS`
+(inventory variables for the members' group) and `ANSIBLE` (another virtual environment whose ansible-core is used).
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     with fleet.exclusive(settings):
         # Not restored from a snapshot: the DA node would remember blocks that the chain is about to produce again.
         fleet.down(settings)
-        chain.up(settings)
+        chain.up(settings, getattr(request.module, "NODE_SETTINGS", None))
     yield settings
     traffic.stop(settings)
     network.set_cuts(settings, set())

@@ -41,8 +41,10 @@ def test_every_member_polls_and_prunes_after_a_migration(cluster: Cluster) -> No
         cluster.devnet.fund(member)
         cluster.override(member, "da.auth_token", cluster.new_token(member))
     cluster.start_sequencer("node-1", PRUNING)
-    cluster.run("migrate")
-    assert cluster.controller.report()["health"]["state"] == "healthy"
+    # With a retention that preflight accepts, the first block would be pruned after most of an hour.
+    cluster.run("migrate", "--skip-tags", "preflight")
+    reasons = cluster.controller.report()["health"]["reasons"]
+    assert [each["id"] for each in reasons if each["severity"] != "notice"] == ["pruning-too-short"]
     wait_until_included(cluster)
     for member in MEMBERS:
         cluster.wait_for_metadata(member, "lst-prnd-b", cluster.metadata(member, "lst-prnd-b") + 1)

@@ -529,6 +529,9 @@
 - fault: a catch-up time-out
   settings: {node.catchup_timeout: 30s}
   finds: {catchup-timeout: node-1}
+- fault: pruning that keeps too few blocks
+  settings: {pruning.pruning_mode: all, pruning.pruning_keep_recent: 2000}
+  finds: {pruning-too-short: all}
 - fault: a lazy interval below the block time
   settings: {node.lazy_mode: true, node.lazy_block_interval: 500ms}
   finds: {lazy-interval: node-1}

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import dataclasses
 import json
 import os
@@ -13,7 +14,7 @@ import random
 import shutil
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from lab import chain, delay, execution, fleet
@@ -21,7 +22,7 @@ from lab.errors import LabError
 from lab.settings import CHECKOUT, from_environment
 from lab.shell import exit_on_sigterm
 from lab.soak import checks, picture, summary
-from lab.soak.cluster import KEPT_S, Cluster
+from lab.soak.cluster import Cluster
 from lab.soak.faults import FAULTS, shuffle_forever
 from lab.soak.observer import Observer
 from lab.soak.record import Event, Record
@@ -43,7 +44,7 @@ class Soak:
     def run(self, directory: Path) -> None:
         cluster, observer, sequencer = self._cluster, self._observer, self._lab.hosts[0]
         with delay.between_hosts(self._lab, self._options.rtt_ms / 2000), observer.running():
-            with self._client:
+            with self._sending():
                 migration = self._run_playbook("migration")
                 cluster.start_full_node()
                 with alerts.run_prometheus(self._lab, directory, cluster.write_prometheus_config()) as prometheus:
@@ -53,13 +54,20 @@ class Soak:
                         self._inject_faults()
                     finally:
                         observer.prometheus = None
-                if time.time() > migration.ended_at + KEPT_S:
-                    self._record.problems += [f"{name} does not prune" for name in cluster.list_below("lst-prnd-b", 1)]
+                self._record.problems += [f"{name} does not prune" for name in cluster.list_unpruned()]
+                cluster.run("verify", "--tags", "verify")
                 self._client.move_to(sequencer)
                 print(self._run_playbook("rollback", "--tags", "rollback"), flush=True)
-            time.sleep(_SETTLE_S)
             # If a served block was lost, its height has been signed again by then.
             history.wait_for_height(self._lab, max(observer.ledger.published) + 1, [sequencer, self._lab.hosts[3]])
+
+    @contextlib.contextmanager
+    def _sending(self) -> Iterator[None]:
+        try:
+            with self._client:
+                yield
+        finally:
+            time.sleep(_SETTLE_S)  # also after an error, or the last transactions would count as lost
 
     def _run_playbook(self, name: str, *arguments: str) -> Event:
         event = Event(name, time.time())

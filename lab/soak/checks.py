@@ -17,6 +17,8 @@ _GOSSIP_S = 0.5
 """By then, a peered execution client has passed a transaction on."""
 HELD_S = 3.0
 """A node takes transactions from its application once a second, and needs as long to notice a lost quorum."""
+_MAX_WAIT_S = 35.0
+"""The proxy responds within 28 s."""
 _MAX_SILENT_OUTAGE_S = 60.0
 _ALERT_LINGERS_S = defaultdict(lambda: 90.0, EvnodeLeaderChanges=900.0)
 _MIN_LIFETIME_S = 300.0
@@ -28,6 +30,7 @@ def find_problems(record: Record) -> list[str]:
         *record.problems,
         *(str(event) for event in record.events if event.operator_action),
         *_find_lost_transactions(record),
+        *_find_hanging_requests(record),
         *_find_false_alerts(record),
         *_find_silent_outages(record),
         *_find_growth(record),
@@ -43,6 +46,11 @@ def _find_lost_transactions(record: Record) -> Iterator[str]:
 
     if lost := [request for request in record.requests if request.is_lost and not was_held(request)]:
         yield f"{len(lost)} accepted transactions that no failing leader held were lost, {_since(record, lost[0].at)}"
+
+
+def _find_hanging_requests(record: Record) -> Iterator[str]:
+    if hanging := [request for request in record.requests if request.seconds > _MAX_WAIT_S]:
+        yield f"{len(hanging)} requests had no response within {_MAX_WAIT_S:g} s, {_since(record, hanging[0].at)}"
 
 
 def _find_false_alerts(record: Record) -> Iterator[str]:

@@ -16,6 +16,7 @@ from typing import Any
 
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.pruning import min_kept_blocks
 from lab import chain, execution, fleet, full_node, machine
 from lab.errors import LabError
 from lab.settings import Settings
@@ -25,8 +26,6 @@ from lab.testkit import front_ends, history, power
 from lab.testkit.clients import client_port
 from lab.testkit.playbook import Controller
 
-KEPT_S = 300
-"""The nodes prune the blocks that are older."""
 _SYNC_TIMEOUT_S, _REPAIR_TIMEOUT_S = 180.0, 600.0
 _FROZEN_AFTER_S = 40.0
 """Less than the minute after which a member repairs itself."""
@@ -36,7 +35,8 @@ class Cluster:
     def __init__(self, lab: Settings, directory: Path, block_ms: int) -> None:
         """Start the single sequencer."""
         self.lab, self.members, self._directory = lab, dataclasses.replace(lab, size=3), directory
-        pruning = {"mode": "all", "keep_recent": KEPT_S * 1000 // block_ms, "interval": "10s"}
+        self._kept_blocks = min_kept_blocks(block_ms / 1000)
+        pruning = {"mode": "all", "keep_recent": self._kept_blocks, "interval": "10s"}
         settings = {f"pruning.pruning_{key}": value for key, value in pruning.items()}
         fleet.down(lab)
         chain.up(lab, {"node.block_time": f"{block_ms}ms", **settings})
@@ -81,6 +81,12 @@ class Cluster:
                 if node.metadata(key) < minimum:
                     names.append(host.name)
         return names
+
+    def list_unpruned(self) -> list[str]:
+        """Return the members that still have every block, although the chain has long outgrown their retention."""
+        if self.list_below("d", self._kept_blocks * 11 // 10):
+            return []
+        return self.list_below("lst-prnd-b", 1)
 
     def wait_until_healthy(self, event: Event) -> None:
         """Record how the cluster recovers. If it does not, run the command that `status` prints, and record that."""

@@ -169,7 +169,7 @@ status:
       C(headers) has C(hash), C(parent), C(time_ns) and C(header_digest) for each requested block.
     - If O(compare) is set, C(history) has the C(lowest) and C(highest) height that was compared, and C(forks) lists the
       blocks that the next block does not build on. Each has C(height), C(block_hash) and C(parent_hash) (the hash that
-      the next block refers to instead).
+      the next block refers to instead). C(pruned_height) is the last block that the node has pruned.
     - The node is described by C(peer_id), C(p2p_address) (a P2P listen address), C(p2p_head) (C(height) and C(hash) of
       the latest header that it serves to peers), C(raft) (whether it runs in Raft mode), C(leader), C(node_id) and
       C(raft_index) (the last index in its Raft log). A member can have all blocks and still be missing log entries.

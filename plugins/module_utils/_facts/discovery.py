@@ -93,8 +93,6 @@ _AFTER = re.compile(r"^After=(.*)$", re.MULTILINE)
 _UNCONFINED_TYPES = ("unconfined_service_t", "unconfined_t", "initrc_t")
 # The median interval of these blocks is compared with the block time. One long gap from a restart does not affect it.
 _RECENT_BLOCKS = 8
-# The metadata key under which ev-node records the last block that it has pruned.
-_PRUNED_HEIGHT_KEY = "lst-prnd-b"
 
 # Size limit for an environment file of the service account that root parses. Real ones have a few variables.
 _MAX_ENVIRONMENT_BYTES = 64 << 10
@@ -864,7 +862,7 @@ def _query_node(request: Mapping[str, t.Any], clock: Clock = SYSTEM_CLOCK) -> No
         facts["namespaces"] = t.cast(Namespaces, client.namespaces())
         # A node without Raft logs a stack trace on this request.
         facts["leads"] = (client.raft_node() or {}).get("is_leader") if request.get("is_member") else None
-        facts["pruned_height"] = client.metadata(_PRUNED_HEIGHT_KEY)
+        facts["pruned_height"] = client.pruned_height()
         # Members are read in every stage, without waiting, and their block interval is not used.
         oldest = max(reply["height"] - (_RECENT_BLOCKS if timeout else 0), (facts["pruned_height"] or 0) + 1)
         blocks = [client.block(height) for height in range(oldest, reply["height"] + 1)]

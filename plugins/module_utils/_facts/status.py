@@ -268,6 +268,7 @@ def _read_node(reading: _Reading, query: StatusQuery, total: float, sleep: Calla
             if isinstance(exc, RpcError) and exc.kind == "not_found":
                 status["missing_blocks"] = [*(status["missing_blocks"] or []), height]
     if query.compare and not query.only_the_node:
+        reading.read("pruned_height", node.pruned_height)  # after the blocks, because it may rise meanwhile
         reading.read("history", lambda: _check_history(query, tip))
     return heights
 

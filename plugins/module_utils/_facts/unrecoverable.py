@@ -11,6 +11,7 @@ from collections.abc import Sequence
 
 _DAMAGE = re.compile("create (log|stable) store: (invalid database|checksum error)|checksum mismatch|bad magic")
 """Errors of the databases with the Raft log and the blocks."""
+_PRUNED_SNAPSHOT = re.compile("ahead of raft snapshot .* cannot verify hash: .*not found")
 _APP_HASH_MISMATCH = "invalid last app hash"
 """ev-node logs this on every start if the application's state differs from what the next block expects."""
 
@@ -19,6 +20,8 @@ def reason_from_log(lines: Sequence[str]) -> str | None:
     """Return why a node can never start again, or None if its last errors show no such reason."""
     if damage := _DAMAGE.search(lines[-1] if lines else ""):
         return f"its data is damaged ({damage[0]!r} in its log)"
+    if lines and _PRUNED_SNAPSHOT.search(lines[-1]):
+        return "it has pruned the block of its last Raft snapshot ('cannot verify hash' in its log)"
     if not any(_APP_HASH_MISMATCH in line for line in lines):
         return None
     return (

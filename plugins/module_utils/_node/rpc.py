@@ -148,6 +148,10 @@ class NodeClient:
             raise
         return int.from_bytes(base64.b64decode(value)[:8], "little")
 
+    def pruned_height(self) -> int | None:
+        """Return the last block that the node has pruned, None if it has all blocks."""
+        return self.metadata("lst-prnd-b")
+
     @_validate_reply
     def net_info(self) -> dict[str, t.Any]:
         """Return the peer ID as ``id``, and an address on which the node listens for peers as ``address``."""

@@ -141,6 +141,7 @@ class Status(_StatusRequired, total=False):
     is_rebuilding: bool
     is_head_rejected: bool
     min_logged_height: int
+    pruned_height: int | None
     disk: DiskSpace | None
     member_units: t.Sequence[str]
     leader_events: t.Sequence[LeaderEvent]

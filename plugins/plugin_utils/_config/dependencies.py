@@ -13,10 +13,12 @@ from collections.abc import Iterator, Mapping
 from ...module_utils._node import flags
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
+from .._findings.finding import as_sentence
 from .._run.registered import Result
 from .._run.run import Run
 from . import effective, sources
 from .desired import Applied, desired
+from .pruning import check_planned_retention, check_retention
 from .snapshot import Snapshot, as_texts
 
 _CLIENT_FLAGS = ("evm.eth-url", "evm.engine-url", *flags.JWT_FLAGS)
@@ -105,19 +107,22 @@ def _fixed_values(snapshot: Snapshot, *, is_member: bool) -> dict[str, tuple[obj
 
 
 def find_refused_changes(run: Run) -> Iterator[str]:
-    """Yield an error for each fixed setting that the inventory changes. A value that a member already has passes."""
+    """Yield an error for each change that a cluster cannot follow. A value that a member already has passes."""
     with contextlib.suppress(HaError):  # other checks report a configuration that cannot be read
         original, readings = sources.original_of(run), sources.cluster_readings(run)
         running = {name: Snapshot.from_texts(on_disk["raft"]) for name, on_disk in readings.items() if on_disk["raft"]}
         current = running if readings else {run.sequencer: Snapshot(original.yaml, original.arguments, {})}
         before = [_fixed_values(snapshot, is_member=bool(readings)) for snapshot in current.values()]
+        has_safe_retention = bool(running) and not any(check_retention(each.settings()) for each in running.values())
         for name in current:
             inputs = sources.inventory_inputs(run, name)
             applied = Applied.of(readings[name]) if readings else None
             if applied and applied.inputs[:2] == inputs[:2]:
                 continue  # any difference is a manual edit, which the run reverts
-            after = _fixed_values(desired(original, inputs, run.addresses[name]), is_member=bool(readings))
-            for key, (value, reason) in after.items():
+            wanted = desired(original, inputs, run.addresses[name])
+            if has_safe_retention and (short := check_planned_retention(wanted.settings(), inputs.overrides)):
+                yield f"{short.message} {as_sentence(short.remedy)}"
+            for key, (value, reason) in _fixed_values(wanted, is_member=bool(readings)).items():
                 if all(value != values[key][0] for values in before):
                     yield f"The inventory changes {key}, which is not possible. {reason}."
             if applied and applied.inputs.overrides.get("raft.raft_dir") != inputs.overrides.get("raft.raft_dir"):

@@ -15,8 +15,9 @@ from .timings import block_time_in
 
 TRAILING_LOGS = 18000
 """100 minutes of 1 s blocks. A member that was away for longer is sent a snapshot."""
+SNAPSHOT_THRESHOLD = 5000
 # One entry is the whole block. The other two are barriers.
-_ENTRIES_PER_BLOCK = 3
+ENTRIES_PER_BLOCK = 3
 # Header, signature and barriers, in half-filled database pages.
 _OVERHEAD_BYTES_PER_BLOCK = 2048
 # Limits of a fast chain's longer log. Blocks may grow later, and the file never shrinks.
@@ -48,7 +49,7 @@ def default_trailing_logs(
 
 def retention(trailing_logs: int) -> dict[str, int]:
     """Return the defaults, which evnode_config_overrides may change."""
-    return {"raft.snap_count": 3, "raft.snapshot_threshold": 5000, "raft.trailing_logs": trailing_logs}
+    return {"raft.snap_count": 3, "raft.snapshot_threshold": SNAPSHOT_THRESHOLD, "raft.trailing_logs": trailing_logs}
 
 
 def estimate_raft_log(
@@ -60,6 +61,6 @@ def estimate_raft_log(
         # The check of the overrides reports a value that is not a number.
         override = str((overrides or {}).get(key, ""))
         entries += int(override) if override.isdecimal() else retention(trailing_logs)[key]
-    blocks = entries // _ENTRIES_PER_BLOCK
+    blocks = entries // ENTRIES_PER_BLOCK
     block_bytes = (profile["node"]["block_bytes"] if profile else None) or 0
     return RaftLogEstimate(blocks, blocks * (block_bytes + _OVERHEAD_BYTES_PER_BLOCK))

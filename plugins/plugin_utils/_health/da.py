@@ -17,12 +17,14 @@ from ...module_utils._types.da import DaProgress, DaReading, DaStatus
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._config.effective import SettingError, seconds
+from .._config.pruning import prunes_blocks
 from .._config.timings import block_time_in
 from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
 from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
+from .._run.running_nodes import settings_of
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
 MIN_SUBMIT_TIMEOUT_S = 60.0
@@ -156,10 +158,6 @@ def repair_start_heights(statuses: Mapping[str, Status]) -> dict[str, int]:
     }
 
 
-def prunes_blocks(settings: Mapping[str, object]) -> bool:
-    return settings.get("pruning.pruning_mode") == "all"
-
-
 def _exceeds(lag_s: float | None, blocks: int, timeout_s: float, settings: Mapping[str, object]) -> bool:
     if lag_s is None:
         return blocks > _MAX_LAG_BLOCKS / min(block_time_in(settings, 1.0), 1.0)
@@ -194,8 +192,7 @@ def _span(lag_s: float | None) -> str:
 
 def node_settings(run: Run, profile: Profile | None) -> dict[str, object]:
     """Return the members' settings, from which the checks take their thresholds."""
-    settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
-    return {**settings, **_overrides(run, run.sequencer)}
+    return {**settings_of(profile), **_overrides(run, run.sequencer)}
 
 
 def _overrides(run: Run, name: str) -> dict[str, object]:

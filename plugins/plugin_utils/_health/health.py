@@ -14,13 +14,14 @@ from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
-from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason
+from .._config.pruning import check_retention
+from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason, as_sentence
 from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
 from .._run.registered import Result
 from .._run.results import UnreadableHost, failure_of
 from .._run.run import Run, cluster_suffix
-from .._run.running_nodes import block_age_s, height_of, profiles_of
+from .._run.running_nodes import block_age_s, height_of, profiles_of, settings_of
 from . import table as status_table
 from .clients import client_reasons
 from .config import RESTART_PENDING, config_reasons
@@ -91,11 +92,19 @@ def low_disks(_run: Run, statuses: Mapping[str, Status], _producer: str | None) 
             yield Finding(DISK_FULL, DEGRADED, name, message, "Free space or enlarge that disk, before the node fails.")
 
 
+def short_retention(_run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    for status in statuses.values():
+        if status["mode"] == Mode.RAFT and (found := check_retention(settings_of(status.get("profile")))):
+            yield Finding(found.id, DEGRADED, found.member, found.message, as_sentence(found.remedy))
+            return
+
+
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     backup_jobs,
     unknown_settings,
     low_disks,
+    short_retention,
     protection_reasons,
     health_reasons,
     config_reasons,

@@ -16,10 +16,11 @@ from collections.abc import Collection, Mapping
 from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
+from .._config.pruning import prunes_blocks
 from .._findings.finding import BLOCK, DEGRADED, OK, Finding, declare_rule
 from .._findings.typed_command import typed_command
 from .._run.maintenance import resume_command
-from .._run.running_nodes import block_age_s, block_times, height_of
+from .._run.running_nodes import block_age_s, block_times, height_of, settings_of
 
 # A block that was produced this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
@@ -164,8 +165,9 @@ def _finding(identity: str, name: str, found: str, message: str, remedy: str) ->
 
 
 def rebuild_command(name: str, status: Status) -> str:
-    """Return the command that rebuilds a member. An EVM chain needs a copy, which is opt-in."""
-    if status["execution"] or "execution" in status["reasons"]:
+    """Return the command that rebuilds a member. An EVM chain or a pruned one needs a copy, which is opt-in."""
+    is_pruned = status.get("pruned_height") or prunes_blocks(settings_of(status.get("profile")))
+    if is_pruned or status["execution"] or "execution" in status["reasons"]:
         return typed_command("rebuild", evnode_rebuild=name, evnode_seed="copy")
     return typed_command("rebuild", evnode_rebuild=name)
 

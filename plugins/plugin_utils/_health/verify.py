@@ -156,7 +156,7 @@ SEAM = declare_rule(
     why="The continuity check. Block N is the last block before the cutover. If its hash, or the parent hash of "
     "block N+1, differs from the hash recorded at the cutover, the chain has forked. This is a warning while block "
     "N+1 does not exist yet.",
-    evidence="blocks N and N+1 on every member.",
+    evidence="blocks N and N+1 on every member that has not pruned them.",
     remedy="keep this member's data, and follow docs/troubleshoot/fork.md#fork",
 )
 
@@ -211,7 +211,7 @@ HASH_UNKNOWN = declare_rule(
     BLOCK,
     why="A block that cannot be read cannot be compared between members.",
     evidence="the same blocks as for `hash-differs`.",
-    remedy="run verify again. If the block is still unreadable, the block store may be pruned or damaged",
+    remedy="run verify again. If the block is still unreadable, the block store may be damaged",
 )
 HASH_DIFFERS = declare_rule(
     "hash-differs",
@@ -582,8 +582,10 @@ def _unreadable(issue: Rule, member: str, height: int, status: Status) -> list[F
     """Return a result for a block that could not be read.
 
     A member that joined after the handover is not asked for the blocks around it, so it gets no result for them. Its
-    latest blocks build on them and are compared.
+    latest blocks build on them and are compared. The same holds for a member that has pruned them.
     """
+    if height <= (status.get("pruned_height") or 0):
+        return []
     reason = status["reasons"].get(f"headers.{height}")
     message = f"Block {height} could not be read: {reason}"
     return (

@@ -63,7 +63,7 @@ def rebuild(run: Run) -> RebuildPlan:
 
 
 def _refuse_during_fork(run: Run, member: str) -> None:
-    # The continuity check also fails for a pruned or damaged block. Readable ones are still compared by hash-differs.
+    # The continuity check also fails for a damaged block. Readable ones are still compared by hash-differs.
     expected = [
         ("seam", name)
         for name, status in run.results.statuses(Result.VERIFICATION_STATUS).items()
@@ -92,7 +92,17 @@ def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
             "would roll back to genesis. Set evnode_execution_service to the client's unit, and run again with "
             "-e evnode_seed=copy. Nothing was changed."
         )
-    status = run.results.statuses(Result.VERIFICATION_STATUS).get(source)
+    statuses = run.results.statuses(Result.VERIFICATION_STATUS)
+    is_pruned = all(name in statuses and statuses[name].get("pruned_height") for name in in_sync)
+    # An operator whose DA node has the whole chain can still ask for a sync.
+    wants_sync = run.settings.is_chosen("evnode_seed") and run.settings.get("evnode_seed") == "follow"
+    if is_pruned and not copies and not wants_sync:
+        raise HaError(
+            f"Cannot sync {member} from the other members, because they have pruned their old blocks. Nothing was "
+            f"changed. To copy the block store of {source}, which stops that member briefly, run "
+            f"{typed_command('rebuild', evnode_rebuild=member, evnode_seed='copy')}"
+        )
+    status = statuses.get(source)
     if copies and (source not in in_sync or (status and status["history"] and status["history"]["forks"])):
         raise HaError(
             f"Cannot copy the block store from {source}: the source must be another member that is in sync and has no "

@@ -15,6 +15,7 @@ from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import LastBlock, Status
+from .._config.pruning import prunes_blocks
 from .._findings.finding import WARN, as_sentence
 from .._findings.typed_command import typed_command
 from .._health.da import (
@@ -23,7 +24,6 @@ from .._health.da import (
     describe_inclusion_lag,
     is_frozen,
     node_settings,
-    prunes_blocks,
 )
 from .._health.da_access import MANUAL as DA_MANUAL
 from .._health.da_access import access_problem

@@ -13,9 +13,11 @@ from collections.abc import Iterator
 from ...module_utils._types.mode import Mode
 from .._config.member_files import NODE_ID, address_problem
 from .._config.overrides import CONFIG_OVERRIDE, check_listen_address, check_members
+from .._config.pruning import check_planned_retention
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._run.addresses import is_address
 from .._run.rules import RULES
+from .._run.running_nodes import settings_of
 from .evidence import Evidence
 
 ONE_SEQUENCER = declare_rule("one-sequencer", OK, why="The inventory has one sequencer.")
@@ -328,7 +330,7 @@ def check_overrides(evidence: Evidence) -> Iterator[Finding]:
     """Check that every override is a setting of the sequencer's binary, with a valid value."""
     options, profile = evidence.options, evidence.sequencer
     shared = options["overrides"]
-    settings = {key: entry["value"] for key, entry in profile["effective"].items()} if profile else {}
+    settings = settings_of(profile)
     results = list(
         check_members(
             options["member_overrides"] or {"all": shared},
@@ -345,3 +347,9 @@ def check_overrides(evidence: Evidence) -> Iterator[Finding]:
     for result in results:
         only_warns = options["starts_members"] and result.id == CONFIG_OVERRIDE.id
         yield result._replace(severity=WARN) if only_warns else result
+
+
+def check_pruning(evidence: Evidence) -> Iterator[Finding]:
+    """An existing cluster gets only a warning, because an error would also prevent its repair."""
+    if finding := check_planned_retention(settings_of(evidence.sequencer), evidence.options["overrides"]):
+        yield finding if evidence.options["state"] == "single" else finding._replace(severity=WARN)

@@ -54,6 +54,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     check_da,
     check_privileged_ports,
     producer.check_running_config,
+    inventory.check_pruning,
     guard.check_block_time,
     guard.check_application_data,
     hosts.check_disk_speed,

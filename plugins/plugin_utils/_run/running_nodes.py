@@ -77,6 +77,11 @@ def value(profile: Profile | None, key: str) -> object:
     return setting["value"] if setting else None
 
 
+def settings_of(profile: Profile | None) -> dict[str, object]:
+    """Return the values of all settings that are in effect on the running node."""
+    return {key: setting["value"] for key, setting in profile["effective"].items()} if profile else {}
+
+
 def is_aggregator(profile: Profile | None) -> bool | None:
     """Return whether a unit is configured to produce blocks, None if its settings are unknown."""
     if str(value(profile, "node.aggregator")).lower() in ("1", "t", "true"):

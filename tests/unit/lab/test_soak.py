@@ -32,6 +32,8 @@ def usage(memory_step, files_step, restart_every=100):
         ({"requests": lost_at(99)}, None),
         ({"requests": lost_at(99), "is_evm": True}, "were lost"),
         ({"requests": lost_at(110)}, "were lost"),
+        ({"requests": [Request(100, 28, "status 502", is_lost=False)]}, None),
+        ({"requests": [Request(100, 60, "status 504", is_lost=False)]}, "no response"),
         ({"alerts": {"EvnodeMemberDown": [120]}}, None),
         ({"alerts": {"EvnodeMemberDown": [120, 400]}}, "without a fault"),
         ({"block_times": [100, 170], "alerts": {"EvnodeNoBlock": [120]}}, None),

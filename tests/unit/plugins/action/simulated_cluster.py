@@ -49,6 +49,7 @@ TYPES = {
     "da.data_namespace": "string", "rpc.address": "string", "p2p.listen_address": "string", "raft.raft_dir": "string",
     "da.address": "string", "da.auth_token": "string", "da.max_submit_attempts": "int", "da.mempool_ttl": "uint",
     "log.level": "string", "log.format": "string", "node.block_time": "duration", "raft.trailing_logs": "uint",
+    "pruning.pruning_mode": "string", "pruning.pruning_keep_recent": "uint",
     "raft.heartbeat_timeout": "duration", "node.catchup_timeout": "duration", "p2p.peers": "string",
 }  # fmt: skip
 CONFIG, STATE = "/etc/evnode-ha/chain", "/var/lib/evnode-ha/chain"

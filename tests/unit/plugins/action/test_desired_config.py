@@ -589,6 +589,17 @@ def test_a_change_that_others_cannot_follow_is_refused(cluster: Cluster, key: st
         cluster.plan()
 
 
+def test_a_short_retention_is_refused_unless_the_members_have_it(cluster: Cluster) -> None:
+    short = {"pruning.pruning_mode": "all", "pruning.pruning_keep_recent": 100}
+    cluster.set(evnode_config_overrides=short)
+    with pytest.raises(HaError, match="pruning_keep_recent to at least"):
+        cluster.plan()
+    older = Cluster()
+    older.set(evnode_config_overrides=short)
+    older.migrate().set(evnode_config_overrides={**short, **TOKEN})
+    assert "da.auth_token" in older.plan()
+
+
 def test_such_a_value_passes_if_the_members_already_have_it() -> None:
     cluster = Cluster()
     cluster.set(evnode_config_overrides={"da.data_namespace": "other"})

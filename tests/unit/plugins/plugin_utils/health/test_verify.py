@@ -212,6 +212,19 @@ def test_cluster_still_at_n_only_warns_about_continuity(statuses):
     assert failed_checks(verdicts) == {("seam", "warn", f"node-{number}") for number in range(1, 6)}
 
 
+@pytest.mark.parametrize(
+    ("pruned", "failed"), [(SEAM + 1, set()), (SEAM, {"seam", "hash-unknown"}), (None, {"seam", "hash-unknown"})]
+)
+def test_the_blocks_of_the_cutover_may_be_missing_only_if_they_were_pruned(statuses, pruned, failed):
+    for height in (SEAM, SEAM + 1):
+        del statuses["node-2"]["headers"][str(height)]
+        statuses["node-2"]["reasons"][f"headers.{height}"] = "not found"
+    statuses["node-2"]["pruned_height"] = pruned
+    verdicts = verify(chain(statuses))
+    assert failed_checks(verdicts) == {(name, "block", "node-2") for name in failed}
+    assert ("seam", "ok", "node-2") not in [(each.id, each.severity, each.member) for each in verdicts]
+
+
 def test_execution_clients(statuses):
     for status in statuses.values():
         status["execution"] = {"height": TOP, "hash": "e14", "hashes": {"10": "e10", "14": "e14"}}

@@ -245,13 +245,19 @@ def test_one_member_is_rebuilt_at_a_time() -> None:
 
 
 def rebuild(
-    node_2: dict[str, t.Any], leader: str = "node-1", failed: t.Sequence[str] = (), **facts: t.Any
+    node_2: dict[str, t.Any],
+    leader: str = "node-1",
+    failed: t.Sequence[str] = (),
+    everywhere: dict[str, t.Any] | None = None,
+    **facts: t.Any,
 ) -> dict[str, t.Any]:
     """Decide about rebuilding node-3. ``failed``: the id of a failed check, and its member."""
     hosts = {
         name: {**variables, **read_twice(leader=name == leader, head_hash="ab"), "verification_status": {"status": {}}}
         for name, variables in cluster(3).items()
     }
+    for variables in hosts.values():
+        variables.update(everywhere or {})
     hosts["node-2"].update(node_2)
     checks = [{"id": failed[0], "member": failed[1], "severity": "block", "message": "Bad"}] if failed else []
     known = {
@@ -267,6 +273,15 @@ def rebuild(
 def test_a_member_that_does_not_respond_can_be_rebuilt() -> None:
     result = rebuild({}, failed=("member-silent", "node-3"))
     assert (result["height"], result["hash"]) == (400, "ab")
+
+
+def test_a_pruned_chain_is_copied_unless_the_operator_has_chosen_to_sync_it() -> None:
+    pruned = {"verification_status": {"status": {"pruned_height": 90}}}
+    message = rebuild({}, everywhere=pruned)["msg"]
+    assert "-e evnode_rebuild=node-3 -e evnode_seed=copy" in message and "Nothing was changed" in message
+    assert rebuild({}, everywhere=pruned, seed="copy")["height"] == 400
+    assert rebuild({}, everywhere={**pruned, "evnode_seed": "follow"})["height"] == 400
+    assert rebuild(pruned)["height"] == 400
 
 
 def test_an_unreadable_block_is_no_fork() -> None:

@@ -1206,3 +1206,22 @@ def test_a_service_on_the_sequencer_is_listed_without_the_path_of_its_url(world)
     text = format_table(run_preflight(make_evidence(**world)))
     assert "da.address=http://10.0.0.1:7980" in text and "--oracle=http://10.0.0.1:99" in text
     assert "hush" not in text
+
+
+@pytest.mark.parametrize(
+    ("state", "overrides", "severities"),
+    [
+        ("single", {}, ["block"]),
+        ("cluster", {}, ["warn"]),
+        ("single", {"pruning.pruning_keep_recent": 100_000}, []),
+        ("single", {"raft.snapshot_threshold": 500}, []),
+    ],
+)
+def test_members_must_keep_the_block_of_their_raft_snapshot(world, state, overrides, severities):
+    # Members do not use the threshold that `init` has written.
+    original = {"pruning.pruning_mode": "all", "pruning.pruning_keep_recent": 2000, "raft.snapshot_threshold": 500}
+    for key, value in original.items():
+        setting(key, value)(world)
+    change_options(state=state, overrides=overrides)(world)
+    verdicts = run_preflight(make_evidence(**world))
+    assert [verdict.severity for verdict in verdicts if verdict.id == "pruning-too-short"] == severities

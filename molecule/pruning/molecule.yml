@@ -1,0 +1,5 @@
+---
+# A real node that prunes its blocks.
+verifier:
+  name: testinfra
+  directory: .
