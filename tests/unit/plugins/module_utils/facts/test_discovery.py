@@ -381,7 +381,7 @@ class Node:
     """A node whose latest block has the next of the given ages, in seconds, at each request; an error is raised."""
 
     def __init__(self, *ages: float | RpcError, pruned_height: int | None = None) -> None:
-        self.pruned_height = pruned_height
+        self._pruned_height = pruned_height
         self.ages = list(ages)
 
     def state(self) -> dict[str, t.Any]:
@@ -392,12 +392,12 @@ class Node:
 
     def block(self, height: int) -> dict[str, t.Any]:
         assert not isinstance(self.age, RpcError)
-        if 0 < height <= (self.pruned_height or 0):
+        if 0 < height <= (self._pruned_height or 0):
             raise RpcError("not_found", "pruned")
         return {"time_ns": (time.time() - self.age - (20 - (height or 20)) * 1.5) * 1e9, "txs": [b"x" * height] * 2}
 
-    def metadata(self, key: str) -> int | None:
-        return self.pruned_height if key == "lst-prnd-b" else None
+    def pruned_height(self) -> int | None:
+        return self._pruned_height
 
     def hash_of(self, height: int) -> str:
         return f"h{height}"
