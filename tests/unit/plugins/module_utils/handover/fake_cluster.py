@@ -21,7 +21,7 @@ import socket
 import threading
 import time
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, runtime
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.host import Machine
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.program import Handover, remove_handover
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Limits
@@ -44,7 +44,9 @@ HALTED = "full node halted successfully"
 KEY = "k" * 64
 # Far longer than any step takes, even on a busy machine.
 TIMEOUT_S = 180.0
-LIMITS = Limits(arm=TIMEOUT_S, freeze=TIMEOUT_S, agree=TIMEOUT_S, grace=5, silence=5)
+LIMITS = Limits(arm=TIMEOUT_S, freeze=TIMEOUT_S, agree=TIMEOUT_S, grace=30, silence=30)
+# All members share one event loop, which a busy machine delays for longer than these timeouts of a real host.
+runtime.PEER_TIMEOUT_S = runtime.HANDSHAKE_TIMEOUT_S = 30.0
 
 
 class Chain:

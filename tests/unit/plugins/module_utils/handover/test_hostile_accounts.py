@@ -17,6 +17,7 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import runtime
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Frozen, Returned
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_probe
 from tests.unit.plugins.conftest import CHAIN_USER, attacker
@@ -197,27 +198,21 @@ def test_port_of_a_restarted_coordinator_is_freed(public_dir: Path, to: str) -> 
 @pytest.mark.parametrize(
     "source", ["127.0.0.99", "127.0.0.1", "127.0.0.2"], ids=["another-host", "an-account-of-node-1", "one-of-node-2"]
 )
-def test_idle_connections_do_not_block_members(tmp_path: Path, source: str) -> None:
+def test_idle_connections_do_not_block_members(tmp_path: Path, source: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    # A connection that got a slot would keep it for the whole test.
+    monkeypatch.setattr(runtime, "HANDSHAKE_TIMEOUT_S", 2 * fake_cluster.TIMEOUT_S)
     fleet = Fleet(tmp_path)
-    opened: list[int] = []
-
-    async def idle(port: int) -> None:
-        while True:
-            with contextlib.suppress(OSError):
-                reader, _writer = await asyncio.open_connection("127.0.0.1", port, local_addr=(source, 0))
-                opened.append(port)
-                await reader.read()
-            await asyncio.sleep(0.2)
 
     async def flood() -> None:
-        tasks = [asyncio.ensure_future(idle(fleet.settings["node-1"].port)) for _each in range(60)]
-        await until(lambda: len(opened) >= 60)
-        for name in ("node-2", "node-3"):
-            fleet.begin(name)
-        await until(fleet.tasks["node-1"].done)
-        for task in tasks:
-            task.cancel()
+        await until(lambda: fleet.programs["node-1"].runtime._server)
+        with contextlib.ExitStack() as links:
+            for _each in range(runtime.MAX_UNAUTHENTICATED + 1):
+                coordinator = ("127.0.0.1", fleet.settings["node-1"].port)
+                links.enter_context(socket.create_connection(coordinator, source_address=(source, 0)))
+            for name in ("node-2", "node-3"):
+                fleet.begin(name)
+            await until(fleet.tasks["node-1"].done)
 
     receipts = fleet.run(flood, first="node-1")
-    assert {receipt["outcome"] for receipt in receipts.values()} == {"committed"}
+    assert {receipt["outcome"] for receipt in receipts.values()} == {"committed"}, receipts["node-1"]["reason"]
     assert source != "127.0.0.2" or "source port" in fleet.events("node-1")["stranger"]["reason"]
