@@ -216,3 +216,10 @@ class Controller:
     def run(self, name: str, *arguments: str, inventory: Path | None = None, limit: float = TIMEOUT_S) -> Outcome:
         """Run the playbook and wait for its result."""
         return self.start(name, arguments, inventory=inventory, limit=limit).wait()
+
+    def run_tags(self, tags: str, *arguments: str) -> Outcome:
+        """Run these stages, and raise LabError if they fail."""
+        outcome = self.run(tags, "--tags", tags, *arguments)
+        if outcome.code:
+            raise LabError(outcome.errors())
+        return outcome

@@ -24,12 +24,6 @@ SETTINGS = {"evnode_self_repair": True}  # a frozen member does not prune
 LONGER = ("-e", json.dumps({"evnode_config_overrides": {"pruning.pruning_keep_recent": 2867}}))
 
 
-def run(controller, tags, *arguments):
-    outcome = controller.run(tags, "--tags", tags, *arguments)
-    assert outcome.code == 0, outcome.errors()
-    return outcome.text
-
-
 def pruned_height(lab, host):
     with contextlib.closing(chain.node(lab, host)) as node:
         return node.metadata("lst-prnd-b")
@@ -42,7 +36,8 @@ def test_preflight_refuses_a_short_retention(controller):
 
 
 def test_a_cluster_that_has_it_is_degraded(controller):
-    assert "pruning-too-short" in run(controller, "all", "--skip-tags", "preflight", "-e", "evnode_seed=copy")
+    migration = controller.run_tags("all", "--skip-tags", "preflight", "-e", "evnode_seed=copy")
+    assert "pruning-too-short" in migration.text
 
 
 def test_verify_passes_without_the_blocks_of_the_cutover(lab, controller):
@@ -53,12 +48,12 @@ def test_verify_passes_without_the_blocks_of_the_cutover(lab, controller):
         return ", ".join(host.name for host in unpruned) or None
 
     wait_for("pruned block stores", find_unpruned, timeout=900, interval=5)
-    run(controller, "verify")
+    controller.run_tags("verify")
 
 
 def test_a_restart_applies_a_longer_retention(controller):
-    run(controller, "restart", *LONGER)
-    assert "pruning-too-short" not in run(controller, "status", *LONGER)
+    controller.run_tags("restart", *LONGER)
+    assert "pruning-too-short" not in controller.run_tags("status", *LONGER).text
 
 
 def test_a_rebuild_needs_a_copy(lab, controller):
@@ -68,13 +63,13 @@ def test_a_rebuild_needs_a_copy(lab, controller):
     refused = controller.run("rebuild-by-sync", "--tags", "rebuild", *arguments)
     assert refused.code and f"evnode_rebuild={member.name} -e evnode_seed=copy" in refused.text
     assert "emptying" not in history.events(lab, member)
-    run(controller, "rebuild", *arguments, "-e", "evnode_seed=copy")
+    controller.run_tags("rebuild", *arguments, "-e", "evnode_seed=copy")
 
 
 def test_backup_and_rollback(lab, controller):
     first = history.height(lab, power.wait_for_leader(lab))
-    run(controller, "backup", *LONGER)
-    run(controller, "rollback", *LONGER)
+    controller.run_tags("backup", *LONGER)
+    controller.run_tags("rollback", *LONGER)
     ledger = Ledger(lab)
     ledger.read_stores(lab.hosts, first)
     ledger.read_da()

@@ -42,12 +42,6 @@ def controller(cluster, directory):
     return Controller(cluster, directory, settings=settings)
 
 
-def run(controller, tags, *arguments):
-    outcome = controller.run(tags, "--tags", tags, *arguments)
-    assert outcome.code == 0, outcome.errors()
-    return outcome
-
-
 @pytest.fixture
 def traffic(request, cluster, note):
     """Checks afterwards that every accepted transaction was executed, and that all clients have the same chain."""
@@ -63,7 +57,7 @@ def traffic(request, cluster, note):
 def abandon_block_on(cluster, controller, hosts):
     for _attempt in range(5):
         if power.wait_for_leader(cluster) not in hosts:
-            run(controller, "lead", "-e", f"evnode_leader={hosts[0].name}")
+            controller.run_tags("lead", "-e", f"evnode_leader={hosts[0].name}")
         leader = power.wait_for_leader(cluster)
         if height := abandoned_block.cut_off(cluster, leader):
             return leader, height
@@ -77,16 +71,16 @@ def mount_share(host):
 
 
 def test_migration(controller, traffic):
-    assert "Health: healthy" in run(controller, "all").text
+    assert "Health: healthy" in controller.run_tags("all").text
 
 
 def test_the_printed_command_repairs_the_operators_client(cluster, controller, traffic, note):
     host, height = abandon_block_on(cluster, controller, cluster.hosts[:1])
     time.sleep(45)
-    status = run(controller, "status").text
+    status = controller.run_tags("status").text
     assert f"Reason: abandoned-block ({host.name})" in status and f"restart -e evnode_restart={host.name}" in status
     assert execution.head(host)[0] == height
-    note(f"repair by restart: {run(controller, 'restart', '-e', f'evnode_restart={host.name}').seconds:.0f} s")
+    note(f"repair by restart: {controller.run_tags('restart', '-e', f'evnode_restart={host.name}').seconds:.0f} s")
     assert "unwound" in history.events(cluster, host)
 
 
@@ -100,28 +94,28 @@ def test_a_managed_client_repairs_itself(cluster, controller, traffic, note):
 
 def test_lead_restart_and_drill(cluster, controller, traffic):
     leader = power.wait_for_leader(cluster)
-    run(controller, "lead", "-e", f"evnode_leader={next(host.name for host in cluster.hosts if host != leader)}")
-    run(controller, "restart", "-e", "evnode_restart=all")
-    run(controller, "drill", "-e", "evnode_drill_budget=60")
+    controller.run_tags("lead", "-e", f"evnode_leader={next(host.name for host in cluster.hosts if host != leader)}")
+    controller.run_tags("restart", "-e", "evnode_restart=all")
+    controller.run_tags("drill", "-e", "evnode_drill_budget=60")
 
 
 def test_rebuild(cluster, controller, traffic):
     leader = power.wait_for_leader(cluster)
     member = next(host for host in cluster.hosts[1:] if host != leader)
     copy = ("-e", "evnode_seed=copy", "-e", "evnode_copy_accept_downtime=300")
-    run(controller, "rebuild", "-e", f"evnode_rebuild={member.name}", *copy)
+    controller.run_tags("rebuild", "-e", f"evnode_rebuild={member.name}", *copy)
 
 
 def test_halt_with_a_new_binary(cluster, controller, directory, traffic):
     binary, confirmed = halt.write_new_binary(cluster, directory), halt.confirmation(cluster)
-    run(controller, "halt", *confirmed)
+    controller.run_tags("halt", *confirmed)
     for host in cluster.hosts:
         machine.execute(
             host, ["sh", "-ec", f"echo >>{execution.HOME}/genesis.json; systemctl restart {execution.UNIT}"]
         )
         if host == cluster.hosts[0]:
             assert "The chain file differs" in controller.run("early", "--tags", "resume", *confirmed).text
-    run(controller, "resume", *confirmed, "-e", f"evnode_program={binary}")
+    controller.run_tags("resume", *confirmed, "-e", f"evnode_program={binary}")
     assert len(halt.list_running(cluster, binary)) == len(cluster.hosts)
 
 
@@ -134,14 +128,15 @@ def test_power_loss_of_all_members(cluster, note, extra_s):
 
 def test_backup_and_rollback(cluster, controller, directory, traffic):
     fleet.run_on_each(cluster.hosts, mount_share)
-    backup = run(controller, "backup", "-e", f"evnode_backup_dir={SHARE}/backups")
+    backup = controller.run_tags("backup", "-e", f"evnode_backup_dir={SHARE}/backups")
     recovery.download_backup(cluster, backup, directory / "backup.tar")
-    run(controller, "rollback")
+    controller.run_tags("rollback")
 
 
 def test_restore(lab, cluster, controller, directory, note):
     witness = lab.hosts[3]
-    execution.install_with_peers(lab, witness, re.findall(r"enode://[\w@.:]+", run(controller, "status").text))
+    enodes = re.findall(r"enode://[\w@.:]+", controller.run_tags("status").text)
+    execution.install_with_peers(lab, witness, enodes)
     recovery.save_secrets(cluster, directory / "secrets")
     paths = {"jwt_file": "/etc/ethereum/jwt.hex"}
     restore = recovery.prepare_recovery(controller, witness, directory / "secrets", evnode_overrides=paths)
@@ -154,7 +149,7 @@ def test_restore(lab, cluster, controller, directory, note):
 
 
 def test_migration_by_copy(controller, traffic):
-    run(controller, "all", "-e", "evnode_seed=copy", "-e", "evnode_copy_accept_downtime=300")
+    controller.run_tags("all", "-e", "evnode_seed=copy", "-e", "evnode_copy_accept_downtime=300")
 
 
 @pytest.mark.parametrize("number", range(10))
@@ -172,8 +167,8 @@ def test_leader_failure(cluster, controller, note, number):
             power.wait_for_leader(cluster)
         except LabError:
             assert leader == cluster.hosts[0], "only the operator's own client may need a command"
-            assert f"Reason: abandoned-block ({leader.name})" in run(controller, "status").text
-            run(controller, "restart", "-e", f"evnode_restart={leader.name}")
+            assert f"Reason: abandoned-block ({leader.name})" in controller.run_tags("status").text
+            controller.run_tags("restart", "-e", f"evnode_restart={leader.name}")
             repair = ", with the printed command"
         seconds = time.time() - failed_at
     count = client.count()

@@ -13,7 +13,7 @@ import math
 from collections.abc import Mapping
 
 from .._findings.finding import ALL, BLOCK, WARN, Finding, declare_rule
-from .raft_log import ENTRIES_PER_BLOCK, SNAPSHOT_THRESHOLD
+from .raft_log import ENTRIES_PER_BLOCK, SNAPSHOT_THRESHOLD, read_count
 from .timings import block_time_in
 
 _KEEP_RECENT, _THRESHOLD = "pruning.pruning_keep_recent", "raft.snapshot_threshold"
@@ -51,8 +51,8 @@ def check_planned_retention(original: Mapping[str, object], overrides: Mapping[s
 
 def check_retention(settings: Mapping[str, object]) -> Finding | None:
     """Return a finding if a member with these settings keeps too few blocks."""
-    kept = _read_count(settings, _KEEP_RECENT, _DEFAULT_KEEP_RECENT)
-    needed = min_kept_blocks(block_time_in(settings, 1.0), _read_count(settings, _THRESHOLD, SNAPSHOT_THRESHOLD))
+    kept = read_count(settings, _KEEP_RECENT, _DEFAULT_KEEP_RECENT)
+    needed = min_kept_blocks(block_time_in(settings, 1.0), read_count(settings, _THRESHOLD, SNAPSHOT_THRESHOLD))
     if not prunes_blocks(settings) or kept >= needed:
         return None
     remedy = (
@@ -60,9 +60,3 @@ def check_retention(settings: Mapping[str, object]) -> Finding | None:
         "See docs/migrate/large-chains.md#blocks-to-keep"
     )
     return PRUNING_TOO_SHORT(ALL, f"at least {needed} blocks", str(kept), remedy)
-
-
-def _read_count(settings: Mapping[str, object], key: str, default: int) -> int:
-    """The check of the overrides reports a value that is not a number."""
-    text = str(settings.get(key))
-    return int(text) if text.isdecimal() else default

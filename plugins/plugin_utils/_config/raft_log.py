@@ -52,15 +52,19 @@ def retention(trailing_logs: int) -> dict[str, int]:
     return {"raft.snap_count": 3, "raft.snapshot_threshold": SNAPSHOT_THRESHOLD, "raft.trailing_logs": trailing_logs}
 
 
+def read_count(settings: Mapping[str, object], key: str, default: int) -> int:
+    """Return the default also for a value that is not a number, which the check of the overrides reports."""
+    text = str(settings.get(key))
+    return int(text) if text.isdecimal() else default
+
+
 def estimate_raft_log(
     profile: Profile | None, overrides: Mapping[str, object] | None, trailing_logs: int
 ) -> RaftLogEstimate:
     """Return the largest Raft log for blocks of the sequencer's recent size. The file never shrinks."""
     entries = 0
     for key in ("raft.trailing_logs", "raft.snapshot_threshold"):
-        # The check of the overrides reports a value that is not a number.
-        override = str((overrides or {}).get(key, ""))
-        entries += int(override) if override.isdecimal() else retention(trailing_logs)[key]
+        entries += read_count(overrides or {}, key, retention(trailing_logs)[key])
     blocks = entries // ENTRIES_PER_BLOCK
     block_bytes = (profile["node"]["block_bytes"] if profile else None) or 0
     return RaftLogEstimate(blocks, blocks * (block_bytes + _OVERHEAD_BYTES_PER_BLOCK))
