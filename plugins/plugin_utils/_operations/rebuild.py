@@ -99,7 +99,8 @@ def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
     if is_pruned and not copies and not wants_sync:
         raise HaError(
             f"Cannot sync {member} from the other members, because they have pruned their old blocks. Nothing was "
-            f"changed. To copy the block store of {source}, which stops that member briefly, run "
+            f"changed. Copy the block store of {source} instead. That member stops for a checkpoint, which interrupts "
+            "block production in a cluster of three. Run "
             f"{typed_command('rebuild', evnode_rebuild=member, evnode_seed='copy')}"
         )
     status = statuses.get(source)
