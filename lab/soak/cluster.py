@@ -84,7 +84,8 @@ class Cluster:
 
     def list_unpruned(self) -> list[str]:
         """Return the members that still have every block, although the chain has long outgrown their retention."""
-        if self.list_below("d", self._kept_blocks * 11 // 10):
+        height = max(history.height(self.lab, host) or 0 for host in self.members.hosts)
+        if height < self._kept_blocks * 11 // 10:
             return []
         return self.list_below("lst-prnd-b", 1)
 
