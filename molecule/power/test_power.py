@@ -69,21 +69,37 @@ def test_a_crash_looping_member_signs_nothing_and_is_rebuilt(
     assert ledger.find_second_blocks() == []
 
 
+def lose_blocks(lab: Settings, controller: Controller, ledger: Ledger) -> tuple[int, range]:
+    """Cut the power without the guards' flush. Return the newest served block, and those that `status` reports as lost.
+
+    The kernel, or any process of this machine, may flush a store just in time. The chain must then continue without a
+    second block, and the power is cut again.
+    """
+    for _cut in range(3):
+        for host in lab.hosts:
+            machine.execute(host, ["systemctl", "stop", f"evnode-guard-{lab.layout.unit}.service"])
+        served = power.cut_all(lab, ledger)
+        fleet.power_on(lab, lab.hosts)
+        # A store's height is known once its node has had a role.
+        for _poll in range(6):
+            status = controller.run("stranded", "--tags", "status")
+            if found := re.search(r"The Raft logs have blocks (\d+) to (\d+), which no member", status.text):
+                return served, range(int(found[1]), int(found[2]) + 1)
+            if any((history.height(lab, host) or 0) > served for host in lab.hosts):
+                break
+        else:
+            pytest.fail(status.tail())
+        power.wait_for_leader(lab)
+        assert ledger.find_second_blocks() == []
+    pytest.fail("no power loss has lost a block")
+
+
 def test_blocks_that_no_store_has_halt_the_chain_until_a_rollback_is_forced(
     lab: Settings, controller: Controller, ledger: Ledger
 ) -> None:
-    """This must be the last test: it forks the chain. Without the guards' flush, the nodes lose blocks."""
-    for host in lab.hosts:
-        machine.execute(host, ["systemctl", "stop", f"evnode-guard-{lab.layout.unit}.service"])
-    served = power.cut_all(lab, ledger)
-    fleet.power_on(lab, lab.hosts)
-    status = controller.run("stranded", "--tags", "status")
-    for attempt in range(5):
-        # A store's height is known once its node has had a role.
-        if "The Raft logs have blocks" not in status.text:
-            status = controller.run(f"stranded-{attempt}", "--tags", "status")
-    found = re.search(r"The Raft logs have blocks (\d+) to (\d+), which no member", status.text)
-    assert found and int(found[1]) <= served <= int(found[2]), status.tail()
+    """This must be the last test: it forks the chain."""
+    served, lost = lose_blocks(lab, controller, ledger)
+    assert served in lost
 
     refused = controller.run("stranded-rollback", "--tags", "rollback")
     assert refused.code != 0 and "would sign these heights again" in refused.text, refused.tail()
@@ -92,6 +108,6 @@ def test_blocks_that_no_store_has_halt_the_chain_until_a_rollback_is_forced(
 
     sequencer = lab.hosts[0]
     forced = controller.run("forced", "--tags", "rollback", "-e", f"evnode_rollback_trust={sequencer.name}")
-    assert re.search(rf"It lacks blocks \d+ to {found[2]}\.", forced.text), forced.tail()
+    assert re.search(rf"It lacks blocks \d+ to {lost[-1]}\.", forced.text), forced.tail()
     assert "The single sequencer is producing" in forced.text, forced.tail()
     history.wait_for_height(lab, served + 1, [sequencer])
