@@ -28,9 +28,8 @@ from .._node.rpc import NodeClient, RpcError
 from .._operations import binary_export, states
 from .._store_copy import transfer
 from .._system import disk, systemd
-from .._system.as_account import Account, as_account, with_account
+from .._system.as_account import with_account
 from .._system.files import sha256_file
-from .._system.process import run
 from .._system.procfs import boot_id
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join
@@ -96,7 +95,7 @@ def _copy_data(plan: Plan, *, only_client: bool) -> None:
     stores = list(zip(transfer.directories(plan.node, client.unit if client else ""), DATA))
     for store, name in stores[1:] if only_client else stores:
         _copy_store(join(backup, name), store, plan.copy_timeout)
-        _flush(store.path, store.account, plan.copy_timeout)
+        transfer.flush(store.path, store.account, plan.copy_timeout)
     incomplete_copy.unmark(plan.member.state, plan.node["db_path"])
 
 
@@ -114,13 +113,6 @@ def _copy_store(source: TrustedPath, store: Directory, timeout: float) -> None:
             tar.kill()
     if size is None or tar.returncode:
         raise BackupError(f"Cannot read {source}. Check its disk, and run again")
-
-
-def _flush(path: str, account: Account, timeout: float) -> None:
-    # Not as root: the account can replace the store with a link to a device.
-    argv = ["sync", "--file-system", "--", path]
-    if as_account(account, lambda: run(argv, timeout=timeout).rc, limit=timeout + 60):
-        raise BackupError(f"Cannot flush {path} to disk. Check the disk, and run again")
 
 
 def start_full_node(plan: Plan) -> bool:
@@ -230,7 +222,7 @@ def _stop_at(plan: Plan, height: int) -> None:
         raise BackupError(
             f"The full node did not stop cleanly, and may have lost blocks: {systemd.log_summary(service)}. Run again"
         )
-    _flush(locate(plan.node["db_path"]), service_account(plan.node), plan.copy_timeout)
+    transfer.flush(locate(plan.node["db_path"]), service_account(plan.node), plan.copy_timeout)
 
 
 def _require_same_store(plan: Plan) -> None:

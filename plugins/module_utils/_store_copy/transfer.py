@@ -29,7 +29,7 @@ from collections.abc import Sequence
 from .._facts import client_unit as _client_unit
 from .._member import incomplete_copy
 from .._member.store import locate
-from .._system import as_account, systemd
+from .._system import as_account, disk, systemd
 from .._system.errors import HaError
 from .._system.files import make_dirs, read_bytes, remove_files, write_atomic
 from .._system.packed import pack
@@ -298,7 +298,7 @@ def copy(
         raise StoreError(f"{directory.path} could not be read on {source.address}: {reason}")
     _require_stopped(directory, run)
     if changed:
-        os.sync()
+        flush(directory.path, directory.account, limit + _WRITE_TIMEOUT_S)
         incomplete_copy.unmark(state_dir, directory.path)
     return size
 
@@ -324,6 +324,15 @@ def receive(directory: Directory, pipe: t.IO[bytes], limit: float, bandwidth: fl
     except (HaError, OSError) as exc:
         reason = f"{exc.strerror} ({exc.filename})" if isinstance(exc, OSError) else exc
         raise StoreError(f"{directory.path} could not be written: {reason}") from exc
+
+
+def flush(path: str, account: as_account.Account, timeout: float) -> None:
+    """Flush a data directory to disk. Not as root, because the account can put links into it."""
+    try:
+        as_account.as_account(account, lambda: disk.flush_tree("."), limit=timeout, root=path)
+    except (HaError, OSError) as exc:
+        reason = exc.strerror if isinstance(exc, OSError) else exc
+        raise StoreError(f"Cannot flush {path} to disk: {reason}. Check the disk, and run again.") from exc
 
 
 def _ssh_command(source: Source, address: str, key: TrustedPath, command: str) -> list[str]:

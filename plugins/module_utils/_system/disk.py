@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Measure the disks that a node depends on. The probes leave no files behind."""
+"""Measure and flush the disks that a node depends on. The probes leave no files behind."""
 
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import fcntl
 import mmap
 import os
@@ -148,6 +149,25 @@ def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> f
         finally:
             os.close(file)
     return round(sorted(times)[-2:][0] * 1000, 2) if times else None
+
+
+def flush_tree(path: str) -> None:
+    """Flush each file system that holds a part of this directory. Raises OSError if a write has failed.
+
+    sync(2) would report no error, and would also wait for unrelated mounts, such as a dead network share.
+    """
+    devices = {os.stat(directory).st_dev: directory for directory, _directories, _names in os.walk(path)}
+    for directory in {**devices, os.stat(path).st_dev: path}.values():
+        descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+        try:
+            _syncfs(descriptor)
+        finally:
+            os.close(descriptor)
+
+
+def _syncfs(descriptor: int) -> None:
+    if ctypes.CDLL(None, use_errno=True).syncfs(descriptor) != 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
 
 
 def _nearest_existing(path: str) -> str:

@@ -208,7 +208,7 @@ def unpack(
     as_account.inside(
         _OWNER, new, lambda: _extract(descriptor, host_names, directories), stream=descriptor, limit=_COPY_TIMEOUT_S
     )
-    os.sync()
+    as_account.inside(_OWNER, new, lambda: disk.flush_tree("/"), limit=_COPY_TIMEOUT_S)
     files.remove_tree(root, ignore_errors=True)
     files.rename(new, root)
     files.fsync_dir(parent(root))

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import errno
 import getpass
 import grp
 import io
@@ -197,6 +198,18 @@ def test_a_write_through_a_memory_map_is_not_missed(fixture: str, request: pytes
         mapped[:3] = b"new"
         pair.copy_checkpoint()
     assert pair.held()["chain/1.vlog"][:3] == b"new"
+
+
+def test_a_copy_that_cannot_be_flushed_stays_incomplete(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(_descriptor: int) -> None:
+        raise OSError(errno.EIO, "Input/output error")
+
+    pair.copy()
+    marks = list(Path(pair.state).rglob("*"))
+    monkeypatch.setattr(disk, "_syncfs", fail)
+    with pytest.raises(StoreError, match=f"Cannot flush {pair.here} to disk: Input/output error"):
+        pair.copy_checkpoint()
+    assert marks and all(mark.exists() for mark in marks)
 
 
 def test_a_failed_flush_stops_no_node(pair: Pair, monkeypatch: pytest.MonkeyPatch) -> None:
