@@ -70,12 +70,12 @@ def migration(lab: Settings, workflow: Workflow) -> int:
 
 
 def plan_words(controller: Controller) -> list[str]:
-    """Return the migration plan as this controller prints it, without figures and the next command."""
+    """Return the migration plan as this controller prints it, without figures and commands."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.tail()
     text = outcome.log.read_text(encoding="utf-8").replace(str(controller.directory), "")
     text, commands = re.subn(r"(?m)^ +ansible-playbook .*migrate.*$", "", text)
-    assert commands == 1, text
+    assert commands == 2, text  # to migrate, and to roll back
     text = re.sub(r"/\S+/(?=docs/)", "", text)  # links lead to where the collection is installed
     # Compare words, not lines, because the length of a figure changes where the plan wraps.
     return re.sub(r"[0-9][0-9.]*", "0", text).split()
