@@ -21,8 +21,9 @@ from .rpc import NodeClient
 MARGIN = 20
 """In DA heights. Headers and data are submitted separately, so a part of the next block may precede the last one."""
 _NORMAL_LAG_S = 20.0
-_MAX_SCANNED_HEIGHTS = 40
-_SCAN_TIMEOUT_S = 10.0
+_NEAR_HEIGHTS, _MAX_SCANNED_HEIGHTS = 40, 1000
+_SCAN_TIMEOUT_S, _FAR_SCAN_TIMEOUT_S = 10.0, 4.0
+"""Only an outage puts a block beyond the near heights. Looking there must not make a self-repair miss its turn."""
 _REQUEST_TIMEOUT_S = 3.0
 _READ_ERRORS = (HaError, KeyError, TypeError, ValueError)
 
@@ -35,7 +36,7 @@ def find_start_height(node: NodeClient, settings: da_client.DaSettings, clock: C
         return None
     if lag_s is None or lag_s > _NORMAL_LAG_S:
         with contextlib.suppress(*_READ_ERRORS):
-            if last_copy := _find_repeated_header(node, settings, progress["included"] + 1, position, clock):
+            if last_copy := _find_last_header(node, settings, progress["included"] + 1, position, clock):
                 return last_copy
     # The node retries a height that its DA node does not serve forever.
     oldest = min(progress["first_da_height"] or position, position)
@@ -44,24 +45,26 @@ def find_start_height(node: NodeClient, settings: da_client.DaSettings, clock: C
     return int(min(max(position - MARGIN, oldest, 1), position))
 
 
-def _find_repeated_header(
+def _find_last_header(
     node: NodeClient, settings: da_client.DaSettings, block: int, position: int, clock: Clock
 ) -> int | None:
-    """Return the DA height of the last copy of a block's header, if there are several before its data.
+    """Return the DA height of the last copy of a block's header before its data.
 
     A new leader submits the batch that was in flight again. A node that reads both copies never includes the block.
+    One copy here may be the second one: ``position`` is that of the repeated batch if the previous block is in it too.
     """
     if not node.block(block)["txs"]:
         return None
     chain_id, namespaces = node.state()["chain_id"], node.namespaces()
-    deadline = clock.monotonic() + _SCAN_TIMEOUT_S
-    copies = []
+    started_at, last_copy = clock.monotonic(), None
     for da_height in range(position, position + _MAX_SCANNED_HEIGHTS):
         headers = read_blobs(settings, namespaces["header"], da_height, timeout=_REQUEST_TIMEOUT_S)
-        copies += [da_height for blob in headers if header_height(blob, chain_id) == block]
+        if any(header_height(blob, chain_id) == block for blob in headers):
+            last_copy = da_height
         data = read_blobs(settings, namespaces["data"] or namespaces["header"], da_height, timeout=_REQUEST_TIMEOUT_S)
         if any(data_height(blob, chain_id) == block for blob in data):
-            return copies[-1] if len(copies) > 1 else None
-        if clock.monotonic() > deadline:
+            return last_copy
+        timeout_s = _SCAN_TIMEOUT_S if da_height < position + _NEAR_HEIGHTS else _FAR_SCAN_TIMEOUT_S
+        if clock.monotonic() - started_at > timeout_s:
             break
     return None

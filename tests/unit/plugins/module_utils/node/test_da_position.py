@@ -16,6 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import d
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_polling import can_poll
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_position import find_start_height
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
+from tests.unit.plugins.conftest import FakeClock
 from tests.unit.plugins.module_utils.facts.test_da_status import DATA, HEADERS, Node
 
 NEXT = 59
@@ -63,19 +64,38 @@ def serve(monkeypatch: pytest.MonkeyPatch, blobs: list[tuple[str, int]], tail: i
     ("blobs", "expected"),
     [
         ([("d", 98), ("h", 102)], 80),
-        ([("h", 101), ("d", 102)], 80),
-        ([("h", 101), ("d", 102), ("h", 103)], 80),
+        ([("h", 101), ("d", 102)], 101),
+        ([("h", 101), ("d", 102), ("h", 103)], 101),
         ([("h", 101), ("h", 103), ("d", 103)], 103),
         ([("h", 100), ("h", 101), ("h", 103), ("d", 105), ("h", 106)], 103),
+        ([("h", 98), ("h", 100), ("d", 101)], 100),
+        ([("h", 100), ("h", 400), ("d", 401)], 400),
     ],
-    ids=["data first", "header first", "repeated after its data", "repeated", "repeated twice"],
+    ids=[
+        "data first",
+        "header first",
+        "repeated after its data",
+        "repeated",
+        "repeated twice",
+        "repeated with the previous header",
+        "repeated after an outage",
+    ],
 )
-def test_the_start_is_before_the_last_included_block_unless_a_header_is_repeated(
-    monkeypatch: pytest.MonkeyPatch, blobs: list[tuple[str, int]], expected: int
+def test_a_lagging_node_reads_its_next_header_only_once_before_the_data(
+    monkeypatch: pytest.MonkeyPatch, blobs: list[tuple[str, int]], expected: int, fake_clock: FakeClock
 ) -> None:
     serve(monkeypatch, blobs)
-    assert find_start_height(FrozenNode(), da_client.DaSettings("")) == expected
+    assert find_start_height(FrozenNode(), da_client.DaSettings(""), fake_clock) == expected
     assert find_start_height(FrozenNode(submitted=60), da_client.DaSettings("")) == 80, "it does not lag"
+
+
+@pytest.mark.parametrize(("request_s", "total_s"), [(0.02, 4), (0.25, 10)])
+def test_the_search_has_a_timeout(
+    monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock, request_s: float, total_s: int
+) -> None:
+    monkeypatch.setattr(da_client, "call", lambda *_args, timeout: fake_clock.sleep(request_s))
+    assert find_start_height(FrozenNode(), da_client.DaSettings(""), fake_clock) == 90
+    assert int(fake_clock.now) == total_s
 
 
 @pytest.mark.parametrize(("tail", "expected"), [(95, 95), (200, 100), (None, 90)])
