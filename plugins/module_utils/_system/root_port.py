@@ -9,9 +9,12 @@ from __future__ import annotations
 import errno
 import random
 import socket
+import threading
 
 PORTS = range(600, 1024)
 """Only root can bind ports below 1024 on Linux, and its NAT maps a port in this range to another in this range."""
+_SERVICES_LOCK = threading.Lock()
+"""All threads share the buffer in which ``getservbyport`` returns its result."""
 
 
 def bind(address: str) -> socket.socket:
@@ -35,6 +38,7 @@ def bind(address: str) -> socket.socket:
 
 def _has_service(port: int) -> bool:
     try:
-        return bool(socket.getservbyport(port, "tcp"))
+        with _SERVICES_LOCK:
+            return bool(socket.getservbyport(port, "tcp"))
     except OSError:
         return False
