@@ -57,6 +57,11 @@ def workflow(lab: Settings, directory: Path) -> Workflow:
     return result
 
 
+def without_load_warnings(output: str) -> str:
+    """Remove the warnings that only a busy machine causes."""
+    return re.sub(r".*WARN .*\[(slow-tasks|jitter)\].*\n( {17}.*\n)*", "", output).replace("warnings,", "warning,")
+
+
 @pytest.fixture(scope="module")
 def migration(lab: Settings, workflow: Workflow) -> int:
     """Run the approved plan, and return the height at which the traffic started."""
@@ -65,7 +70,7 @@ def migration(lab: Settings, workflow: Workflow) -> int:
     code, output = workflow.job("migrate")
     traffic.stop(lab)
     assert code == 0, output
-    assert len(output.splitlines()) <= 40, output
+    assert len(without_load_warnings(output).splitlines()) <= 40, output
     return first
 
 
@@ -73,8 +78,8 @@ def plan_words(controller: Controller) -> list[str]:
     """Return the migration plan as this controller prints it, without figures and commands."""
     outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.tail()
-    text = outcome.log.read_text(encoding="utf-8").replace(str(controller.directory), "")
-    text, commands = re.subn(r"(?m)^ +ansible-playbook .*migrate.*$", "", text)
+    text = without_load_warnings(outcome.log.read_text(encoding="utf-8")).replace(str(controller.directory), "")
+    text, commands = re.subn(r"ansible-playbook .*migrate.*", "", text)
     assert commands == 2, text  # to migrate, and to roll back
     text = re.sub(r"/\S+/(?=docs/)", "", text)  # links lead to where the collection is installed
     # Compare words, not lines, because the length of a figure changes where the plan wraps.

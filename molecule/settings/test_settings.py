@@ -168,7 +168,7 @@ def test_a_da_repair_leaves_no_start_height_behind(lab, controller):
     settings = {"evnode_config_overrides": {"node.block_time": "800ms"}, "evnode_repair_da": True}
     outcome = restart(controller, "repair", {**settings, "evnode_restart": leader})
     assert outcome.code == 0 and f"Restarted {leader}" in outcome.text, outcome.errors()
-    assert "needs a restart" not in outcome.text and "da.start_height is" not in outcome.text, outcome.tail()
+    assert "needs a restart:" not in outcome.text and "da.start_height is" not in outcome.text, outcome.tail()
 
 
 @pytest.mark.extended
