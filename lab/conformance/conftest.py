@@ -77,3 +77,11 @@ def shared_bench(new_bench: Callable[[], Bench]) -> Iterator[Bench]:
     """Like ``bench``, for a chain that the tests of one module only read."""
     with contextlib.closing(new_bench()) as opened:
         yield opened
+
+
+@pytest.fixture
+def needs_kv_endpoint(bench: Bench) -> None:
+    shown = bench.run("start", "--help")
+    # The evm node has other flags of its own, and needs an execution client before it starts at all.
+    if "--kv-endpoint " not in shown.stdout + shown.stderr:
+        pytest.skip("not applicable: this binary has no --kv-endpoint")

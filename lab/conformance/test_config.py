@@ -179,12 +179,9 @@ def test_a_space_in_the_p2p_peers_loses_a_peer(bench: Bench) -> None:
     assert not node.height_or_none(), node.describe()
 
 
+@pytest.mark.usefixtures("needs_kv_endpoint")
 def test_application_flags_are_accepted_with_those_of_the_node(bench: Bench) -> None:
     """``start`` takes settings outside ``evnode.*`` only from the command line, so they must be carried over."""
-    shown = bench.run("start", "--help")
-    # The evm node has other flags of its own, and needs an execution client before it starts at all.
-    if "--kv-endpoint " not in shown.stdout + shown.stderr:
-        pytest.skip("not applicable: this binary has no --kv-endpoint")
     node = bench.sequencer()
     port = free_port()
     node.start("--kv-endpoint", f"127.0.0.1:{port}")

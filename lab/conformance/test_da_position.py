@@ -50,11 +50,10 @@ def publish_transaction(sequencer: Node) -> tuple[list[Json], Json]:
 @pytest.mark.parametrize(
     ("repeated", "gap"), [(1, 0), (2, 0), (1, 50)], ids=["one header", "also the one before it", "after an outage"]
 )
+@pytest.mark.usefixtures("needs_kv_endpoint")
 def test_a_restart_repairs_a_repeated_header(
     bench: Bench, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, repeated: int, gap: int
 ) -> None:
-    if "--kv-endpoint " not in bench.run("start", "--help").stdout:
-        pytest.skip("not applicable: this binary has no --kv-endpoint")
     monkeypatch.setattr(da_position, "_NORMAL_LAG_S", -1)  # without Raft, a follower does not know that it lags
     monkeypatch.setattr(da_position, "_FAR_SCAN_TIMEOUT_S", 60)  # for a busy machine
     sequencer = bench.sequencer()
