@@ -156,7 +156,9 @@ def test_services_and_monitoring_follow_a_new_block_time(lab, controller, direct
     outcome = restart(controller, "block-time", settings)
     assert outcome.code == 0, outcome.errors()
     for host in lab.hosts:
-        assert sh(host, "ps -ww -C python3 -o args=").count('"block_time_s": 0.8') == 3, host.name
+        # The self-repair runs only for moments.
+        services = [line for line in sh(host, "ps -ww -C python3 -o args=").splitlines() if not line.endswith("repair")]
+        assert sum('"block_time_s": 0.8' in line for line in services) == 3, host.name
     (job,) = yaml.safe_load((directory / "evnode-scrape.yml").read_text(encoding="utf-8"))["scrape_configs"]
     assert [group["targets"] for group in job["static_configs"]] == [[f"{host.address}:9310" for host in lab.hosts]]
     subprocess.run(["promtool", "check", "rules", directory / "evnode-alerts.yml"], check=True)
