@@ -379,22 +379,25 @@ def wait_for_blocks(
     if grow_by == 0:
         current = collect(query)
         return current, current
-    query = query if query.rpc_address else find_addresses(query)
-    only_the_node = query._replace(heights=(), newest=1, only_the_node=True)
-    first = collect(only_the_node)
+    found, has_responded = query, False
+
+    def read_node() -> dict[str, t.Any]:
+        nonlocal found, has_responded
+        # A node that is starting opens other ports first, so its RPC address is a guess until it responds.
+        if not (query.rpc_address or has_responded):
+            found = find_addresses(query)
+        status = collect(found._replace(heights=(), newest=1, only_the_node=True))
+        has_responded = status["height"] is not None
+        return status
+
+    first = read_node()
     goal = (first["height"] or 0) + grow_by
 
     def is_caught_up(status: dict[str, t.Any]) -> bool:
         return (status["height"] or 0) >= goal and _has_recent_block(status)
 
-    wait_until(
-        lambda: collect(only_the_node),
-        is_caught_up,
-        timeout=timeout,
-        interval=_POLL_INTERVAL_S,
-        clock=clock,
-    )
-    query = query._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S))
+    wait_until(read_node, is_caught_up, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock)
+    query = found._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S))
     current = collect(query)
     if current["crashes"] and is_caught_up(current):
         # Its crash loop may just have ended, which shows only once the node has run for long enough.
