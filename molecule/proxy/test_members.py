@@ -15,7 +15,11 @@ from lab.testkit.clients import Client
 pytestmark = pytest.mark.extended
 
 PACKAGES = "haproxy"
-SETTINGS = {"evnode_client_proxy": True}
+SETTINGS = {
+    "evnode_client_proxy": True,
+    # With this lease, the removed member still accepts transactions after the others have committed the rollback.
+    "evnode_config_overrides": {f"raft.{name}_timeout": "5s" for name in ("heartbeat", "election", "leader_lease")},
+}
 
 
 def test_removing_the_leader_loses_no_transaction(lab, controller, note):

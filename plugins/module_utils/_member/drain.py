@@ -21,6 +21,7 @@ from .._system.procfs import ESTABLISHED, SYN_RECEIVED, tcp_sockets
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .client_peers import read_peers
 from .client_proxy import Proxy, read_proxy
+from .proxy_probe import ProxyError, read_leader_checks
 
 MAX_HANDOVER_INTERVAL_S = 5.0
 """By default a handover drains no chain with longer gaps between blocks: it keeps all members closed for several."""
@@ -28,6 +29,8 @@ _REOPEN_TIMEOUT_S = 60
 """Seconds after which a timer on the host reopens the client ports, even if this process has died."""
 _BLOCKS_TIMEOUT_S, _MAX_BLOCKS_TIMEOUT_S = 15.0, 45.0
 _IN_FLIGHT_TIMEOUT_S = 2.0
+_STEP_DOWN_TIMEOUT_S = 15.0
+"""Longer than a leader lease, and shorter than the time for which the proxy holds a request."""
 
 
 class Drain(t.NamedTuple):
@@ -96,6 +99,28 @@ def close_client_ports(
     close(only_new=True)
     wait_until(lambda: _is_idle(proxy), bool, timeout=_IN_FLIGHT_TIMEOUT_S, interval=0.05, clock=clock)
     close()
+
+
+def wait_for_step_down(unit: str, participants: t.Collection[str], clock: Clock = SYSTEM_CLOCK) -> list[str]:
+    """Wait until the proxy routes only to the ``participants`` of a handover. Return its other leaders on a timeout.
+
+    A leader that has lost its quorum accepts transactions until its lease expires, and never includes them.
+    """
+    proxy = read_proxy(unit)
+    if not proxy or {*proxy.members.values()} <= {*participants, proxy.address}:
+        return []
+
+    def list_stale_leaders() -> list[str]:
+        try:
+            leaders = read_leader_checks(unit, proxy).leaders
+        except ProxyError:  # a proxy that is down holds no requests
+            return []
+        return [name for name in leaders if proxy.members[name] not in {*participants, proxy.address}]
+
+    waited = wait_until(
+        list_stale_leaders, lambda names: not names, timeout=_STEP_DOWN_TIMEOUT_S, interval=0.1, clock=clock
+    )
+    return list(waited.last)
 
 
 def _is_idle(proxy: Proxy) -> bool:

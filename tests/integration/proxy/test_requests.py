@@ -74,6 +74,19 @@ def test_a_drain_holds_the_clients_of_all_members(make_world, prefix, is_evm):
     assert world.receivers() == ["a"] * is_evm + ["b"] * 4
 
 
+def test_a_handover_waits_until_a_removed_leader_has_stepped_down(make_world, monkeypatch):
+    world = make_world()
+    world.elect("c")
+    participants = [world.a.address, world.b.address]
+    with monkeypatch.context() as patch:
+        patch.setattr(drain, "_STEP_DOWN_TIMEOUT_S", 0.2)
+        assert drain.wait_for_step_down("b", participants) == ["c"]
+    world.leader = "a"
+    assert drain.wait_for_step_down("b", participants) == []
+    assert post(world.connect(address=world.b.address)) == 202
+    assert world.receivers() == ["a"]
+
+
 def test_a_request_that_waits_at_the_drained_leader_is_dropped_if_its_client_gives_up(make_world):
     world = make_world()
     world.elect("c")
