@@ -11,17 +11,19 @@ import functools
 import ipaddress
 import typing as t
 
+from .._node.http_client import HttpError, request
 from .._node.rpc import NodeClient, RpcError
 from .._system import systemd, tools
 from .._system.errors import HaError
+from .._system.host_port import join_address
 from .._system.nftables import close_intake, delete_table_command, intake_table, open_intake
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, SYN_RECEIVED, tcp_sockets
+from .._system.socket_priority import LOCAL_SERVICE
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .client_peers import read_peers
 from .client_proxy import Proxy, read_proxy
-from .proxy_probe import ProxyError, read_leader_checks
 
 MAX_HANDOVER_INTERVAL_S = 5.0
 """By default a handover drains no chain with longer gaps between blocks: it keeps all members closed for several."""
@@ -29,6 +31,7 @@ _REOPEN_TIMEOUT_S = 60
 """Seconds after which a timer on the host reopens the client ports, even if this process has died."""
 _BLOCKS_TIMEOUT_S, _MAX_BLOCKS_TIMEOUT_S = 15.0, 45.0
 _IN_FLIGHT_TIMEOUT_S = 2.0
+_LEADER_CHECK_TIMEOUT_S = 2.0
 _STEP_DOWN_TIMEOUT_S = 15.0
 """Longer than a leader lease, and shorter than the time for which the proxy holds a request."""
 
@@ -93,6 +96,7 @@ def close_client_ports(
         is_proxied=True,
         other_hosts=set(proxy.members.values()) - {*participants, proxy.address} if participants else (),
         relay_ports=[relay["port"] for relay in proxy.relays.values()],
+        check_port=proxy.watch_port,
         proxy_uid=proxy.uid if proxy.loopback_ports else None,
         run=run,
     )
@@ -102,25 +106,30 @@ def close_client_ports(
 
 
 def wait_for_step_down(unit: str, participants: t.Collection[str], clock: Clock = SYSTEM_CLOCK) -> list[str]:
-    """Wait until the proxy routes only to the ``participants`` of a handover. Return its other leaders on a timeout.
+    """Wait until only ``participants`` of a handover pass the leader check. Return the other leaders on a timeout.
 
     A leader that has lost its quorum accepts transactions until its lease expires, and never includes them.
     """
     proxy = read_proxy(unit)
-    if not proxy or {*proxy.members.values()} <= {*participants, proxy.address}:
+    if not proxy:
         return []
+    others = {name: address for name, address in proxy.members.items() if address not in {*participants, proxy.address}}
 
     def list_stale_leaders() -> list[str]:
-        try:
-            leaders = read_leader_checks(unit, proxy).leaders
-        except ProxyError:  # a proxy that is down holds no requests
-            return []
-        return [name for name in leaders if proxy.members[name] not in {*participants, proxy.address}]
+        return [name for name, address in others.items() if _passes_leader_check(address, proxy.watch_port)]
 
     waited = wait_until(
         list_stale_leaders, lambda names: not names, timeout=_STEP_DOWN_TIMEOUT_S, interval=0.1, clock=clock
     )
     return list(waited.last)
+
+
+def _passes_leader_check(address: str, port: int) -> bool:
+    url = f"http://{join_address(address, port)}/leader"
+    try:
+        return request(url, timeout=_LEADER_CHECK_TIMEOUT_S, max_bytes=1 << 16, priority=LOCAL_SERVICE).status == 200
+    except HttpError:
+        return False
 
 
 def _is_idle(proxy: Proxy) -> bool:

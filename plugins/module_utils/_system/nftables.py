@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import hashlib
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from urllib.parse import urlsplit
 
 from .errors import HaError, printable
 from .process import ProcessError, Runner
 from .process import run as _run
+from .socket_priority import LOCAL_SERVICE
 
 HANDSHAKE = "tcp flags & (syn | ack) == syn"
 _PREFIX = "evnode_ha_"
@@ -93,8 +94,9 @@ def close_intake(
     client_url: str = "",
     is_proxied: bool = False,
     only_new: bool = False,
-    other_hosts: Iterable[str] = (),
+    other_hosts: Collection[str] = (),
     relay_ports: Iterable[int] = (),
+    check_port: int | None = None,
     proxy_uid: int | None = None,
     run: Runner = _run,
 ) -> None:
@@ -103,7 +105,7 @@ def close_intake(
     If ``client_url`` uses the host's own private address, the node can still reach its execution client there. With
     ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients. With ``proxy_uid``,
     that includes those to loopback. This host also opens no new connection to the same ports of ``other_hosts``, or
-    to their ``relay_ports``.
+    to their ``relay_ports``. Only the collection's own requests reach their ``check_port``.
     """
     port_list = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
@@ -125,6 +127,12 @@ def close_intake(
         f"{family} daddr {hosts} tcp dport {{ {remote_ports} }} {HANDSHAKE} reject with tcp reset"
         for family, hosts in address_sets(other_hosts)
     ]
+    if check_port:
+        # If two servers pass its health check, HAProxy retries without a delay, and so fails the held requests at once.
+        check = f"tcp dport {int(check_port)} meta priority != 0:{LOCAL_SERVICE} {HANDSHAKE}"
+        outgoing += [
+            f"{family} daddr {hosts} {check} reject with tcp reset" for family, hosts in address_sets(other_hosts)
+        ]
     if proxy_uid is not None:
         outgoing += [f"{to} meta skuid {int(proxy_uid)} {reject}" for to in ("ip daddr 127.0.0.0/8", "ip6 daddr ::1")]
     if outgoing:

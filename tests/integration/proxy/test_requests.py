@@ -78,11 +78,15 @@ def test_a_handover_waits_until_a_removed_leader_has_stepped_down(make_world, mo
     world = make_world()
     world.elect("c")
     participants = [world.a.address, world.b.address]
-    with monkeypatch.context() as patch:
-        patch.setattr(drain, "_STEP_DOWN_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(drain, "_STEP_DOWN_TIMEOUT_S", 0.2)
+    monkeypatch.setattr(drain, "_LEADER_CHECK_TIMEOUT_S", 20)  # for a busy machine
+    with world.b.inside():
+        drain.close_client_ports("b", PORTS, "", participants=participants)
+        wait_for("a failed check", lambda: None if world.b.leaders() == [] else "c passes", timeout=20)
         assert drain.wait_for_step_down("b", participants) == ["c"]
-    world.leader = "a"
-    assert drain.wait_for_step_down("b", participants) == []
+        world.leader = "a"
+        assert drain.wait_for_step_down("b", participants) == []
+        nftables.open_intake(nftables.intake_table("b"))
     assert post(world.connect(address=world.b.address)) == 202
     assert world.receivers() == ["a"]
 
