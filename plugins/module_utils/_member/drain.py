@@ -94,7 +94,7 @@ def close_client_ports(
         table,
         client_url=client_url,
         is_proxied=True,
-        other_hosts=set(proxy.members.values()) - {*participants, proxy.address} if participants else (),
+        other_hosts=set(_find_absent_members(proxy, participants).values()) if participants else (),
         relay_ports=[relay["port"] for relay in proxy.relays.values()],
         check_port=proxy.watch_port,
         proxy_uid=proxy.uid if proxy.loopback_ports else None,
@@ -105,7 +105,11 @@ def close_client_ports(
     close()
 
 
-def wait_for_step_down(unit: str, participants: t.Collection[str], clock: Clock = SYSTEM_CLOCK) -> list[str]:
+def _find_absent_members(proxy: Proxy, participants: t.Collection[str]) -> dict[str, str]:
+    return {name: address for name, address in proxy.members.items() if address not in {*participants, proxy.address}}
+
+
+def wait_for_step_down(unit: str, participants: t.Collection[str]) -> list[str]:
     """Wait until only ``participants`` of a handover pass the leader check. Return the other leaders on a timeout.
 
     A leader that has lost its quorum accepts transactions until its lease expires, and never includes them.
@@ -113,14 +117,12 @@ def wait_for_step_down(unit: str, participants: t.Collection[str], clock: Clock 
     proxy = read_proxy(unit)
     if not proxy:
         return []
-    others = {name: address for name, address in proxy.members.items() if address not in {*participants, proxy.address}}
+    others = _find_absent_members(proxy, participants)
 
     def list_stale_leaders() -> list[str]:
         return [name for name, address in others.items() if _passes_leader_check(address, proxy.watch_port)]
 
-    waited = wait_until(
-        list_stale_leaders, lambda names: not names, timeout=_STEP_DOWN_TIMEOUT_S, interval=0.1, clock=clock
-    )
+    waited = wait_until(list_stale_leaders, lambda names: not names, timeout=_STEP_DOWN_TIMEOUT_S, interval=0.1)
     return list(waited.last)
 
 

@@ -105,7 +105,7 @@ def close_intake(
     If ``client_url`` uses the host's own private address, the node can still reach its execution client there. With
     ``is_proxied``, the connections of the client proxy are rejected, but not those of its clients. With ``proxy_uid``,
     that includes those to loopback. This host also opens no new connection to the same ports of ``other_hosts``, or
-    to their ``relay_ports``. Only the collection's own requests reach their ``check_port``.
+    to their ``relay_ports``. Only sockets with the priority ``LOCAL_SERVICE`` reach their ``check_port``.
     """
     port_list = ", ".join(str(int(port)) for port in ports)
     host = urlsplit(client_url if "//" in client_url else f"//{client_url}").hostname or "localhost"
