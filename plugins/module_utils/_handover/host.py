@@ -15,7 +15,7 @@ import time
 import typing as t
 
 from .._member import fence
-from .._member.drain import close_client_ports
+from .._member.drain import close_client_ports, wait_for_step_down
 from .._member.incomplete_copy import list_directories
 from .._member.mode import missing_files
 from .._member.seal import newest_block, sealed_state
@@ -568,6 +568,7 @@ class Machine:
                 record.write(settings, record.OPEN)
         except (HaError, OSError) as exc:
             problem = str(exc)
+        self.await_step_down(is_aborted=True)
         self.open_intake()
         return Returned(problem)
 
@@ -611,6 +612,22 @@ class Machine:
         for killed_process in free_the_ports(self.settings, run=self.run):
             self.journal("port_freed", killed_process)
         self.unit.start()
+
+    def await_step_down(self, *, is_aborted: bool) -> None:
+        """Wait until no absent member leads without a quorum. After an abort, a new block proves the quorum."""
+        settings, began_ns = self.settings, time.time_ns()
+
+        def has_quorum() -> bool:
+            try:
+                # A rising height proves nothing, because the node also catches up on older blocks.
+                return is_aborted and int(self.client.block(0)["time_ns"]) > began_ns
+            except RpcError:
+                return False
+
+        if settings.intake_ports:
+            stale_leaders = wait_for_step_down(settings.unit, settings.members.values(), has_quorum)
+            if stale_leaders:
+                self.journal("stale_leaders", {"members": stale_leaders})
 
     def open_intake(self) -> None:
         if self.settings.intake_ports:

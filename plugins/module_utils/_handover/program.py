@@ -13,7 +13,6 @@ import sys
 import typing as t
 
 from .._member.client_proxy import read_proxy
-from .._member.drain import wait_for_step_down
 from .._system import files, systemd
 from .._system import journal as _journal
 from .._system.errors import HaError
@@ -125,10 +124,8 @@ class Handover:
             self.receipt["problem"] = self.machine.behind
         self.write()
         self.receipt.update(after.watch(self.machine, end.outcome, state.n, state.hash))
-        if end.outcome == "committed" and self.settings.intake_ports:
-            stale_leaders = wait_for_step_down(self.settings.unit, self.settings.members.values())
-            if stale_leaders:
-                self.journal("stale_leaders", {"members": stale_leaders})
+        if end.outcome == "committed":
+            self.machine.await_step_down(is_aborted=False)
         if self.receipt.get("healthy", not self.settings.leads) or not self.settings.intake_required:
             self.machine.open_intake()
         if self.settings.to == SINGLE and end.outcome == "committed":

@@ -109,29 +109,36 @@ def _find_absent_members(proxy: Proxy, participants: t.Collection[str]) -> dict[
     return {name: address for name, address in proxy.members.items() if address not in {*participants, proxy.address}}
 
 
-def wait_for_step_down(unit: str, participants: t.Collection[str]) -> list[str]:
+def wait_for_step_down(
+    unit: str, participants: t.Collection[str], has_quorum: t.Callable[[], bool] = lambda: False
+) -> list[str]:
     """Wait until only ``participants`` of a handover pass the leader check. Return the other leaders on a timeout.
 
     A leader that has lost its quorum accepts transactions until its lease expires, and never includes them.
+    ``has_quorum`` ends the wait early, because an abort can restore the quorum in time.
     """
     proxy = read_proxy(unit)
     if not proxy:
         return []
     others = _find_absent_members(proxy, participants)
+    # An absent member is often down, so silence holds the clients only if that member has been seen to lead.
+    leaders = [name for name, address in others.items() if _check_leader(address, proxy.watch_port)]
 
     def list_stale_leaders() -> list[str]:
-        return [name for name, address in others.items() if _passes_leader_check(address, proxy.watch_port)]
+        names = [name for name in leaders if _check_leader(others[name], proxy.watch_port) is not False]
+        return [] if names and has_quorum() else names
 
     waited = wait_until(list_stale_leaders, lambda names: not names, timeout=_STEP_DOWN_TIMEOUT_S, interval=0.1)
     return list(waited.last)
 
 
-def _passes_leader_check(address: str, port: int) -> bool:
+def _check_leader(address: str, port: int) -> bool | None:
+    """Return whether a member passes the leader check, or None if it does not respond."""
     url = f"http://{join_address(address, port)}/leader"
     try:
         return request(url, timeout=_LEADER_CHECK_TIMEOUT_S, max_bytes=1 << 16, priority=LOCAL_SERVICE).status == 200
     except HttpError:
-        return False
+        return None
 
 
 def _is_idle(proxy: Proxy) -> bool:
