@@ -6,9 +6,12 @@
 
 from __future__ import annotations
 
+import contextlib
+
 import pytest
 import yaml
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import fence_path
 from lab import fleet, machine
 from lab.testkit.clients import Client
 
@@ -22,20 +25,49 @@ SETTINGS = {
 }
 
 
+@contextlib.contextmanager
+def abort_and_rejoin_slowly(lab, hosts):
+    """Without its fence, the coordinator refuses to commit. The nodes then rejoin only after the leader's lease."""
+    unit = lab.layout.unit
+    path = f"/run/systemd/system/{unit}.service.d/slow.conf"
+    drop_in = (
+        f"[Service]\nExecStopPost=+/bin/rm -f {fence_path(unit)}\n"
+        f"ExecStartPre=+/bin/sh -c 'test $(readlink /etc/evnode-ha/{unit}/current) != raft || sleep 4'\n"
+    )
+    for host in hosts:
+        machine.execute(host, ["install", "-Dm644", "/dev/stdin", path], stdin=drop_in)
+        machine.execute(host, ["systemctl", "daemon-reload"])
+    try:
+        yield
+    finally:
+        for host in hosts:
+            machine.execute(host, ["rm", path])
+            machine.execute(host, ["systemctl", "daemon-reload"])
+
+
 def test_removing_the_leader_loses_no_transaction(lab, controller, note):
     first, second, removed, added, unused = lab.hosts
 
-    def run(name, members, *arguments):
+    def run(name, members, *arguments, error=""):
         controller.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, members)), encoding="utf-8")
         outcome = controller.run(name, *arguments)
-        assert outcome.code == 0, outcome.errors()
+        assert bool(outcome.code) == bool(error) and error in outcome.text, outcome.errors()
 
+    def remove_leader(name, error=""):
+        with Client(lab, first) as on_first, Client(lab, second) as on_second:
+            run(name, [first, second, added], "--skip-tags", "verify", error=error)
+        counts = [on_first.count(), on_second.count()]
+        for count in counts:
+            note(f"{name} membership change: {count}")
+        return counts
+
+    lead = ("lead", [first, second, removed], "--tags", "lead", "-e", f"evnode_leader={removed.name}")
     machine.power_cut(unused)
     run("migrate", [first, second, removed], "--skip-tags", "preflight,plan,verify")
-    run("lead", [first, second, removed], "--tags", "lead", "-e", f"evnode_leader={removed.name}")
-    with Client(lab, first) as on_first, Client(lab, second) as on_second:
-        run("members", [first, second, added], "--skip-tags", "verify")
-    counts = [on_first.count(), on_second.count()]
-    for count in counts:
-        note(f"membership change: {count}")
-    assert not [str(count) for count in counts if count.errors or count.lost or count.twice]
+    run(*lead)
+    with abort_and_rejoin_slowly(lab, [first, second]):
+        counts = remove_leader("aborted", error="was removed during the handover")
+    # With these timeouts, the election can take longer than the proxy holds a request.
+    assert not [str(count) for count in counts if count.lost or count.twice]
+    run(*lead)
+    assert not [str(count) for count in remove_leader("committed") if count.errors or count.lost or count.twice]
