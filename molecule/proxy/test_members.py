@@ -14,6 +14,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import fence_path
 from lab import fleet, machine
 from lab.testkit.clients import Client
+from lab.testkit.guard import add_drop_in
 
 pytestmark = pytest.mark.extended
 
@@ -29,20 +30,17 @@ SETTINGS = {
 def abort_and_rejoin_slowly(lab, hosts):
     """Without its fence, the coordinator refuses to commit. The nodes then rejoin only after the leader's lease."""
     unit = lab.layout.unit
-    path = f"/run/systemd/system/{unit}.service.d/slow.conf"
     drop_in = (
-        f"[Service]\nExecStopPost=+/bin/rm -f {fence_path(unit)}\n"
-        f"ExecStartPre=+/bin/sh -c 'test $(readlink /etc/evnode-ha/{unit}/current) != raft || sleep 4'\n"
+        f"ExecStopPost=+/bin/rm -f {fence_path(unit)}\n"
+        f"ExecStartPre=+/bin/sh -c 'test $(readlink /etc/evnode-ha/{unit}/current) != raft || sleep 4'"
     )
     for host in hosts:
-        machine.execute(host, ["install", "-Dm644", "/dev/stdin", path], stdin=drop_in)
-        machine.execute(host, ["systemctl", "daemon-reload"])
+        add_drop_in(lab, host, drop_in)
     try:
         yield
     finally:
         for host in hosts:
-            machine.execute(host, ["rm", path])
-            machine.execute(host, ["systemctl", "daemon-reload"])
+            add_drop_in(lab, host, "")
 
 
 def test_removing_the_leader_loses_no_transaction(lab, controller, note):
