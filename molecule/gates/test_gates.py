@@ -14,7 +14,7 @@ from lab import fleet, machine, network
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import cache_until_resized, wait_for
-from lab.testkit import history
+from lab.testkit import guard, history
 from lab.testkit.disk import runtime_state
 from lab.testkit.playbook import Controller, Outcome, PlaybookRun
 
@@ -56,22 +56,18 @@ def wait_for_event(lab: Settings, host: Host, event: str, run: PlaybookRun, know
 @contextlib.contextmanager
 def raft_start_blocked(lab: Settings, hosts: Sequence[Host], *, for_good: bool = False) -> Iterator[None]:
     """Prevent the unit on these hosts from starting in Raft mode. `for_good`: from then on, in every mode."""
-    directory = f"/run/systemd/system/{lab.layout.unit}.service.d"
-    link = f"/etc/evnode-ha/{lab.layout.unit}/current"
+    marker = "/run/lab-crashed"
+    test = f"test $(readlink /etc/evnode-ha/{lab.layout.unit}/current) != raft"
+    if for_good:
+        test = f"{test} || touch {marker}; ! test -e {marker}"
     for host in hosts:
-        machine.execute(host, ["mkdir", "--parents", directory])
-        test = f"test $(readlink {link}) != raft"
-        if for_good:
-            test = f"{test} || touch {directory}/crashed; ! test -e {directory}/crashed"
-        drop_in = f"[Service]\nExecStartPre=+/bin/sh -c '{test}'\n"
-        machine.execute(host, ["tee", f"{directory}/broken.conf"], stdin=drop_in)
-        machine.execute(host, ["systemctl", "daemon-reload"])
+        guard.add_drop_in(lab, host, f"ExecStartPre=+/bin/sh -c '{test}'")
     try:
         yield
     finally:
         for host in hosts:
-            machine.execute(host, ["rm", "--recursive", directory])
-            machine.execute(host, ["systemctl", "daemon-reload"])
+            guard.add_drop_in(lab, host, "")
+            machine.execute(host, ["rm", "--force", marker])
 
 
 @contextlib.contextmanager
