@@ -14,7 +14,7 @@ from types import MappingProxyType
 from ...module_utils._types.da import DaReading
 from ...module_utils._types.host_facts import HostFacts, PortProbe, RttMeasurement
 from ...module_utils._types.profile import Profile
-from .._config.timings import max_rtt_ms, timings
+from .._config.timings import SEND, duration_ms, max_rtt_ms, timings
 from .._findings.finding import Finding
 from .._run.chain import MemberFacts, OutdatedSequencer
 from .._run.registered import Result
@@ -156,6 +156,11 @@ def measured_rtt_ms(evidence: Evidence) -> float:
 def raft_timings(evidence: Evidence) -> dict[str, str]:
     """Return the Raft timings for the members; raises TimingError if the overrides are not valid timings."""
     return timings(measured_rtt_ms(evidence), evidence.options["overrides"])
+
+
+def write_limit_ms(evidence: Evidence) -> float:
+    """Return how long a write to the Raft log may take; raises TimingError if the overrides are not valid timings."""
+    return duration_ms(raft_timings(evidence)[SEND]) / 2
 
 
 def add_restart_downtime(results: Iterable[Finding], evidence: Evidence) -> Iterator[Finding]:

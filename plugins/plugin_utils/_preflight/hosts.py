@@ -14,10 +14,10 @@ from itertools import combinations
 from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.mode import Mode
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
-from .._config.timings import TimingError, duration_ms
+from .._config.timings import TimingError
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._run.results import UnreadableHost
-from .evidence import Evidence, raft_timings, size
+from .evidence import Evidence, size, write_limit_ms
 from .platform import missing_features
 from .tools import missing_tools
 
@@ -169,7 +169,7 @@ def check_disk_speed(evidence: Evidence) -> Iterator[Finding]:
     A member writes each vote and each block to disk before it replies, and the sender waits for a limited time.
     """
     try:
-        limit_ms = duration_ms(raft_timings(evidence)["send_timeout"]) / 2
+        limit_ms = write_limit_ms(evidence)
     except TimingError:
         return  # the check ``network.check_links`` reports it
     expected = f"a write on the disk of the Raft log within {limit_ms:g} ms (all but one of 100)"

@@ -95,7 +95,7 @@ _CONSEQUENCES = {
     "secret-credential": {"jwt-file-missing", "passphrase-file-missing", "signer-locked"},
     "signer-missing": {"signer-locked"},
     "signer-not-proposer": {"signer-locked"},
-    "slow-disk": {"distant-quorum"},
+    "slow-disk": {"distant-quorum", "slow-replication"},
     "unknown-chain": {"directory-refused"},
     "unreachable": {"seed-source"},
 }

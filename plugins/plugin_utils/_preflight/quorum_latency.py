@@ -8,12 +8,13 @@ from __future__ import annotations
 
 import typing as t
 from collections.abc import Iterator
+from contextlib import suppress
 from itertools import permutations
 
 from ...module_utils._node.quorum import quorum
 from .._config.timings import SEND, TimingError, block_time_in, duration_ms, first_poll_ms
 from .._findings.finding import WARN, Finding, declare_rule
-from .evidence import Evidence, raft_timings
+from .evidence import Evidence, raft_timings, write_limit_ms
 
 _COMMITS_PER_BLOCK = 3
 _FLUSHES_PER_COMMIT = 2
@@ -109,10 +110,19 @@ def _commit_latency(
     for follower in followers:
         rtt_ms = _min_rtt_ms(evidence, leader, follower)
         if rtt_ms is not None:
-            write_ms = max(float(evidence.answering[name]["sync_ms"] or 0) for name in (leader, follower))
+            write_ms = max(_write_ms(evidence, leader), _write_ms(evidence, follower))
             answers.append(CommitLatency(round_trips * rtt_ms + writes * write_ms, follower, rtt_ms, write_ms))
     needed = quorum(len(evidence.members)) - 1
     return sorted(answers)[needed - 1] if 0 < needed <= len(answers) else None
+
+
+def _write_ms(evidence: Evidence, name: str) -> float:
+    """Return a member's write latency. A disk that ``slow-disk`` refuses counts as 0, so that it is reported once."""
+    write_ms = float(evidence.answering[name]["sync_ms"] or 0)
+    with suppress(TimingError):
+        if write_ms > write_limit_ms(evidence):
+            return 0.0
+    return write_ms
 
 
 def _min_rtt_ms(evidence: Evidence, one: str, other: str) -> float | None:

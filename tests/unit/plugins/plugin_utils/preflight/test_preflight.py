@@ -497,6 +497,20 @@ def test_slow_replication_reports_the_rate_of_each_leader_that_is_far_from_a_quo
     assert rates() == {"node-3": f"about 5.7 blocks/s {cause}"}
 
 
+@pytest.mark.parametrize("members", [3, 5])
+def test_a_refused_disk_is_one_finding(world, members):
+    keep(members)(world)
+    world["hosts"]["node-2"]["sync_ms"] = 400.0
+    assert found(world) == {("slow-disk", "block", "node-2")}
+
+
+def test_a_refused_disk_does_not_hide_the_rtt_between_other_members(world):
+    keep(3)(world)
+    world["hosts"]["node-2"]["sync_ms"] = 400.0
+    set_rtts(world, {"13": 40.0})
+    assert found(world) == {("slow-disk", "block", "node-2"), ("distant-quorum", "warn", "node-1, node-3")}
+
+
 def test_distant_quorum_reports_the_slowest_case(world):
     keep(3)(world)
     set_rtts(world, {"12": 1.0, "13": 30.0, "23": 40.0})
