@@ -1,3 +1,0 @@
----
-bugfixes:
-  - For a node in a crash loop, ``status`` no longer adds ``da-unread`` or ``restart-pending`` with remedies that do not help.
