@@ -74,6 +74,7 @@ options:
     description: With O(state=backup), the seconds after which the backup counts as aborted.
     type: float
     default: 86400
+    version_added: 1.2.0
   controller:
     description: Set by the action plugin. Do not set it yourself.
     type: dict
