@@ -15,6 +15,7 @@ import json
 import os
 import threading
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 from pathlib import Path
 
 from lab.errors import LabError
@@ -64,6 +65,27 @@ def owner_of(uplink: str) -> str | None:
     with contextlib.suppress(OSError):
         return (path / "ifalias").read_text(encoding="ascii").strip().removeprefix("evnode-lab ")
     return ""
+
+
+def parallel_labs(first: Settings, count: int) -> list[Settings]:
+    """Return `count` labs that are derived from `first`, and share no network with it or with any other lab.
+
+    A run that was killed leaves the networks of its labs behind, so an index can be taken although nothing runs.
+    """
+    indexes = [*range(first.index + 1, 10), *range(1, first.index)]
+    labs = []
+    for number in range(1, count + 1):
+        name = f"{first.name}-{number}"
+        candidates = (replace(first, name=name, index=index) for index in indexes)
+        free = next((lab for lab in candidates if owner_of(lab.uplink) in (None, name)), None)
+        if free is None:
+            raise LabError(
+                f"no free network for lab {name!r}; lower LABS, or remove a lab that `ip netns` lists with "
+                "`make lab-down LAB_NAME=NAME`"
+            )
+        indexes.remove(free.index)
+        labs.append(free)
+    return labs
 
 
 def has_ipv6() -> bool:

@@ -25,7 +25,8 @@ from typing import NamedTuple
 
 from lab import execution, fleet
 from lab.errors import LabError
-from lab.settings import CHECKOUT, Settings, from_environment, parallel_labs
+from lab.network import parallel_labs
+from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
 # These need the client that `make geth` builds.

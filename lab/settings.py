@@ -10,7 +10,7 @@ import os
 import re
 import zlib
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -165,17 +165,6 @@ def read_manifest(path: Path) -> dict[str, Any] | None:
 def index_for(name: str) -> int:
     """Return a stable index for a lab's name: 0 for `lab`, and 1 to 9 for other names."""
     return 0 if name == "lab" else 1 + zlib.crc32(name.encode()) % 9
-
-
-def parallel_labs(first: Settings, count: int) -> list[Settings]:
-    """Return `count` labs that can run in parallel with each other and with `first`, from which they are derived."""
-    indexes = [index for index in range(1, 10) if index != first.index]
-    start = first.index % len(indexes)
-    numbers = [*indexes[start:], *indexes[:start]]
-    return [
-        replace(first, name=f"{first.name}-{number}", index=index)
-        for number, index in zip(range(1, count + 1), numbers, strict=False)
-    ]
 
 
 def from_environment(environ: Mapping[str, str] = os.environ, checkout: Path = CHECKOUT) -> Settings:

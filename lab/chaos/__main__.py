@@ -20,7 +20,8 @@ from pathlib import Path
 from lab import fleet
 from lab.chaos import runner
 from lab.chaos.cases import CONTROLLER, FAULTS, STARTS, TRIGGERS, Row, combinations, draw, table
-from lab.settings import CHECKOUT, Settings, from_environment, parallel_labs
+from lab.network import parallel_labs
+from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm
 
 OUTPUT_DIR = CHECKOUT / "build" / "chaos"

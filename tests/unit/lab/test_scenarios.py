@@ -9,9 +9,10 @@ import subprocess
 
 import pytest
 
-from lab import scenarios
+from lab import network, scenarios
 from lab.errors import LabError
 from lab.scenarios import select
+from lab.settings import from_environment
 
 KNOWN = ["ports", "migrate", "gates"]
 
@@ -80,3 +81,23 @@ def test_other_code_or_another_node_repeats_everything(run, tmp_path, monkeypatc
     for variable in ("EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS"):
         monkeypatch.setenv(variable, "another")
         assert run("--extended") == (0, KNOWN)
+
+
+@pytest.mark.parametrize(
+    ("owners", "indexes"),
+    [
+        pytest.param({}, [9, 1], id="free"),
+        pytest.param({"evlab9": "other", "evlab2": ""}, [1, 3], id="taken"),
+        pytest.param({"evlab9": "lab-2", "evlab1": "lab-1"}, [1, 9], id="own-leftovers"),
+    ],
+)
+def test_parallel_labs_avoid_the_networks_of_other_labs(monkeypatch, tmp_path, owners, indexes):
+    monkeypatch.setattr(network, "owner_of", owners.get)
+    labs = scenarios.parallel_labs(from_environment({"LAB_INDEX": "8"}, tmp_path), 2)
+    assert [lab.index for lab in labs] == indexes
+
+
+def test_no_scenario_starts_without_a_free_network(run, monkeypatch):
+    monkeypatch.setattr(network, "owner_of", lambda _uplink: "other")
+    with pytest.raises(LabError, match="no free network"):
+        run()
