@@ -9,6 +9,7 @@ With LAB_EXECUTION, the faults of clients.yml are planted on an EVM chain instea
 from __future__ import annotations
 
 import argparse
+import os
 import shutil
 import statistics
 import sys
@@ -88,7 +89,10 @@ def faults(text: str) -> list[Fault]:
 
 def differences(finds: Sequence[tuple[str, str]], reported: Sequence[Finding]) -> list[str]:
     """Describe the missing and the unexpected results. ``reported`` has tuples of check ID, severity and member."""
-    failed = [(check, member) for check, severity, member in reported if severity != "ok" and check not in _LOAD_CHECKS]
+    ignored = set(_LOAD_CHECKS)
+    if os.environ.get("DA_COMMAND"):
+        ignored.add("da-unchecked")  # unlike the stand-in, local-da has no account that preflight could test
+    failed = [(check, member) for check, severity, member in reported if severity != "ok" and check not in ignored]
     problems = [
         f"not said: {check} of {member}"
         for check, member in finds

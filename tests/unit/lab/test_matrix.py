@@ -32,6 +32,14 @@ def test_differences_lists_missing_and_unexpected_results(finds: list[tuple[str,
     assert differences(finds, REPORTED) == expected
 
 
+def test_only_another_da_node_than_the_stand_in_may_be_unchecked(monkeypatch) -> None:
+    reported = [("da-unchecked", "warn", "node-1")]
+    monkeypatch.delenv("DA_COMMAND", raising=False)
+    assert differences([], reported) == ["said beyond: da-unchecked of node-1"]
+    monkeypatch.setenv("DA_COMMAND", "local-da")
+    assert differences([], reported) == []
+
+
 def test_expected_check_may_list_several_members() -> None:
     (fault,) = faults("[{fault: a, finds: {no-route: [x, y], long-way: z}}]")
     assert fault.finds == [("no-route", "x"), ("no-route", "y"), ("long-way", "z")]
