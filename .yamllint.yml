@@ -5,6 +5,7 @@ ignore:
   - build/
   - collections/
   - changelogs/changelog.yaml
+  - changelogs/.plugin-cache.yaml
 rules:
   braces:
     max-spaces-inside: 1
