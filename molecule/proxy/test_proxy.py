@@ -15,7 +15,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
 from lab import machine
 from lab.shell import wait_for
-from lab.testkit import history, power, upkeep
+from lab.testkit import history, power, stalled_leader, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
 
 HOSTS = 3
@@ -97,6 +97,13 @@ def test_power_loss_of_the_leader(lab, controller, note):
     note(f"power loss: {count}")
     assert [each for each in (*count.errors, *count.lost) if each.at > failed_at] == []
     assert client_reasons(controller) == []
+
+
+def test_a_new_leader_that_stalls_gets_no_requests(lab, note):
+    count = stalled_leader.count_during_stall(lab)
+    note(f"stalled leader: {count}")
+    assert (count.lost, count.twice) == ([], [])
+    assert len(count.errors) < count.sent
 
 
 def test_upkeep_of_a_follower(lab, note):

@@ -36,7 +36,7 @@ _MAX_AGE_S = _RENEWAL_INTERVAL_S + 2 * _TIMEOUT_S
 
 
 class FollowerRole:
-    """Call ``poll`` every ``POLL_INTERVAL_S`` seconds, and ``is_active`` from any thread."""
+    """Call ``poll`` every ``POLL_INTERVAL_S`` seconds, and the other methods from any thread."""
 
     def __init__(self, rpc_address: str, read_tail: Callable[[], LogTail], clock: Clock = SYSTEM_CLOCK) -> None:
         self._url = f"http://{join_address(*split_address(rpc_address))}/raft/node"
@@ -48,8 +48,11 @@ class FollowerRole:
         self._leader_term = 0
 
     def is_active(self) -> bool:
-        if self._clock.monotonic() - self._responded_at > _MAX_AGE_S:
-            return False
+        """Return whether it is certain that the node has its follower role."""
+        return self._clock.monotonic() - self._responded_at <= _MAX_AGE_S and self.is_connected()
+
+    def is_connected(self) -> bool:
+        """Return whether the follower's server has not been seen to close. A leader that keeps it never produces."""
         with self._lock:
             # The server sends nothing more, so a readable connection is closed.
             return self._connection is not None and not select.select([self._connection], [], [], 0)[0]

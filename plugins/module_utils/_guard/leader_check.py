@@ -17,7 +17,7 @@ import logging
 import math
 import typing as t
 
-from .._member.guard_state import CLEARED_TERM, HAS_LED, UNGUARDED_HEIGHT, publish_height
+from .._member.guard_state import CLEARED_TERM, HAS_LED, PRODUCING_TERM, UNGUARDED_HEIGHT, publish_height
 from .._member.leader_events import ELECTION
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
@@ -63,6 +63,7 @@ class _Term:
     node: NodeQueries
     is_done: bool = False
     is_block_checked: bool = False
+    is_clearance_pending: bool = False
     is_leadership_recorded: bool = False
     pid: int = 0
     indexes: dict[str, int] = dataclasses.field(default_factory=dict)
@@ -115,6 +116,9 @@ class LeaderCheck:
             # Before it is known who leads, because the responses take two round trips.
             term.indexes.update(self._peers.poll_last_indexes())
             term.is_done = self._check_term()
+        if term.is_clearance_pending and not self._follower_role.is_connected():
+            term.is_clearance_pending = False
+            publish_height(self._config.directory, CLEARED_TERM, term.number)
 
     def _begin_term(self, number: int) -> _Term:
         node = NodeQueries(self._config, number, self._node, self._submit, self._clock)
@@ -170,8 +174,8 @@ class LeaderCheck:
         return False
 
     def _clear_term(self) -> bool:
-        """Let clients reach this term's leader. Return True, because its check is done."""
-        publish_height(self._config.directory, CLEARED_TERM, self._term.number)
+        """Let this term's leader stay. Return True, because its check is done."""
+        self._term.is_clearance_pending = True
         return True
 
     def _is_node_check_done(self) -> bool:
@@ -215,7 +219,8 @@ class LeaderCheck:
         if height > logged:
             if not term.is_done:
                 self._query_node()  # for the record of its leadership
-            return self._clear_term()
+            publish_height(self._config.directory, PRODUCING_TERM, term.number)
+            return True
         if not self._query_node():
             return True
         if not self._may_lead():

@@ -34,6 +34,8 @@ if t.TYPE_CHECKING:
     from .._watch import daemon  # noqa: F401 - Ansible sends only the files that it sees imported
 
 _START_TIMEOUT_S = 30
+_MAX_AWAITED_BLOCK_S = 5.0
+"""A drain and a new leader's first block take up to five block times, and the proxy holds a request for 28 s."""
 
 
 def locate(member: Member) -> install.Service:
@@ -55,6 +57,7 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
     """``is_passive``: the service only serves HTTP, because its cluster does not exist yet or is not finalized."""
     service, node = locate(member), member.profile
     client = (node["execution"] or {}).get("eth_url")
+    is_lazy = node.get("longest_interval_s", 0) > node["block_time_s"]
     config = {
         "listen": member.me["address"],
         "port": member.watch_port or 0,
@@ -63,7 +66,8 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
         "execution_rpc": None if HIDDEN in str(client) else client,  # every account can read the unit
         "switch": link_path(member.config_dir, member.unit),
         "cluster": _describe_cluster(member),
-        "is_lazy": node.get("longest_interval_s", 0) > node["block_time_s"],
+        "is_lazy": is_lazy,
+        "waits_for_block": not (is_lazy or has_forced_inclusion(member) or node["block_time_s"] > _MAX_AWAITED_BLOCK_S),
         "raft_logs": {
             "cluster": member.cluster["number"],
             "members": {each["node_id"]: each["raft_address"] for each in member.cluster["members"]},

@@ -32,6 +32,8 @@ class WatchConfig(t.NamedTuple):
     """Whether the node is the single sequencer while it has no mode link."""
     previous_port: int = 0
     """A second HTTP port, until the client proxies have stopped using it."""
+    waits_for_block: bool = False
+    """Whether a new leader's first block comes so soon that clients can wait for it."""
 
     @property
     def unit(self) -> str:

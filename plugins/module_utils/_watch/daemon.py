@@ -24,7 +24,7 @@ from .._system.trusted_path import TrustedPath, from_unit
 from . import fast_failover, gone_peers, stalled_leader
 from .config import WatchConfig
 from .http_server import HttpServer
-from .leader import TERM_POLL_INTERVAL_S, TermLog
+from .leader import TERM_POLL_INTERVAL_S, TermLog, has_early_clients
 
 _RPC_TIMEOUT_S = 1.0
 _RECORD_INTERVAL_S = 10.0
@@ -69,7 +69,12 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
         node = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S)
         successors = successor.Successors(cluster.others, config.port)
         monitor = stalled_leader.StalledLeaderMonitor(
-            cluster, node, client, successors=successors, is_lazy=config.is_lazy
+            cluster,
+            node,
+            client,
+            successors=successors,
+            is_lazy=config.is_lazy,
+            has_early_clients=partial(has_early_clients, config),
         )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
         tasks.append(poll_forever("stalled leader check", monitor.poll, stalled_leader.POLL_INTERVAL_S))

@@ -12,7 +12,8 @@ import os
 import time
 import typing as t
 
-from .._member.guard_state import CLEARED_TERM, guard_directory, read_height
+from .._member.client_proxy import read_proxy
+from .._member.guard_state import CLEARED_TERM, PRODUCING_TERM, guard_directory, read_height
 from .._member.leader_events import ELECTED
 from .._node.raft_probe import RaftMember, RaftProbeError, has_no_leader, query_member
 from .._node.rpc import NodeClient, RpcError
@@ -70,13 +71,15 @@ class _Confirmation(t.NamedTuple):
 class LeaderRoute:
     """Decides whether this member gets the clients.
 
-    A new leader that the guard deposes loses what it has accepted, so it gets none until it is cleared. A leader whose
-    RPC is too busy to respond keeps them for SLOW_RPC_GRACE_S, while Raft shows that it still leads.
+    A new leader that is deposed loses what it has accepted, so it gets none until it has produced a block. If clients
+    cannot wait for that, the guard's clearance has to do. A leader whose RPC is too busy to respond keeps them for
+    SLOW_RPC_GRACE_S, while Raft shows that it still leads.
     """
 
     def __init__(self, config: WatchConfig) -> None:
         self._config = config
-        self._term, self._seen_at_ns, self._is_cleared = 0, 0, False
+        self._term: int | None = None
+        self._seen_at_ns, self._is_ready = 0, False
         self._confirmed: _Confirmation | None = None
 
     def accepts_clients(self) -> bool:
@@ -96,16 +99,18 @@ class LeaderRoute:
         except RpcError as exc:
             return previous if exc.kind == "timeout" and previous and self._still_leads(previous, member) else None
         if role is not Mode.RAFT:
+            self._term = None
             return _Confirmation(role, mode, 0, time.monotonic()) if role else None
-        if self._is_guarded():
-            member = member or self._query_raft()
-            if not self._is_term_cleared(member.term):
-                return None
-        elif not member:
-            # After a membership change, this service has the old cluster's Raft port until ``finalize``.
-            with contextlib.suppress(RaftProbeError):
-                member = self._query_raft()
-        return _Confirmation(role, mode, member.term if member else 0, time.monotonic())
+        try:
+            term = (member or self._query_raft()).term
+        except RaftProbeError:
+            if self._is_guarded():
+                raise
+            term = 0  # after a membership change, this service has the old cluster's Raft port until ``finalize``
+        if term != self._term:
+            self._term, self._seen_at_ns, self._is_ready = term, time.time_ns(), False
+        self._is_ready = self._is_ready or self._is_ready_without_block(term) or self._has_produced(term)
+        return _Confirmation(role, mode, term, time.monotonic()) if self._is_ready else None
 
     def _query_raft(self) -> RaftMember:
         return query_member(self._config.raft_address, timeout=_TIMEOUT_S)
@@ -124,16 +129,32 @@ class LeaderRoute:
         """Until ``finalize``, no guard watches this cluster."""
         return bool(self._config.raft_logs) and os.path.isdir(guard_directory(self._config.unit))
 
-    def _is_term_cleared(self, term: int) -> bool:
-        config, guard = self._config, guard_directory(self._config.unit)
-        if term != self._term:
-            self._term, self._seen_at_ns, self._is_cleared = term, time.time_ns(), False
-        self._is_cleared = (
-            self._is_cleared
-            or read_height(guard, CLEARED_TERM) == term
-            or NodeClient(config.rpc_address, timeout=_TIMEOUT_S).block(0)["time_ns"] > self._seen_at_ns
-        )
-        return self._is_cleared
+    def _is_ready_without_block(self, term: int) -> bool:
+        if self._config.waits_for_block:
+            # Peered execution clients lose no transaction, and keep serving reads while no leader can produce.
+            proxy = read_proxy(self._config.unit)
+            if not proxy or not proxy.is_peered:
+                return False
+        return not self._is_guarded() or _read_term(self._config, CLEARED_TERM) == term
+
+    def _has_produced(self, term: int) -> bool:
+        if self._is_guarded() and _read_term(self._config, PRODUCING_TERM) == term:
+            return True
+        return bool(NodeClient(self._config.rpc_address, timeout=_TIMEOUT_S).block(0)["time_ns"] > self._seen_at_ns)
+
+
+def _read_term(config: WatchConfig, name: str) -> int:
+    return read_height(guard_directory(config.unit), name)
+
+
+def has_early_clients(config: WatchConfig) -> bool:
+    """Return whether this leader has got clients before its first block. Their transactions are only in its memory."""
+    if config.waits_for_block:
+        return False
+    with contextlib.suppress(HaError):
+        term = query_member(config.raft_address, timeout=_TIMEOUT_S).term
+        return _read_term(config, CLEARED_TERM) == term != _read_term(config, PRODUCING_TERM)
+    return False
 
 
 class TermLog:

@@ -28,6 +28,8 @@ from .._system.wait import SYSTEM_CLOCK, Clock
 POLL_INTERVAL_S = 0.5
 _GRACE_S = 6.0
 """Added to two block times if the cause of a stall is unknown: ev-node may wait that long for a peer."""
+_PEER_WAIT_S = 30.0
+"""After this time, a new leader stops waiting for its peers, and includes what it has accepted meanwhile."""
 _KNOWN_CAUSE_GRACE_S = 1.0
 _MIN_CAUSE_DURATION_S = 1.5
 """How long a cause must persist. On an idle lazy chain, the newest block is old even without one."""
@@ -63,8 +65,9 @@ class StalledLeaderMonitor:
         *,
         successors: Successors | None = None,
         is_lazy: bool = False,
+        has_early_clients: t.Callable[[], bool] = lambda: False,
     ) -> None:
-        self._is_lazy = is_lazy
+        self._is_lazy, self._has_early_clients = is_lazy, has_early_clients
         self._successors = successors or Successors(cluster.others, clock=clock)
         self._cluster, self._node, self._execution, self._clock = cluster, node, execution, clock
         self._heights = (0, 0)
@@ -109,6 +112,8 @@ class StalledLeaderMonitor:
                 )
             timeout_s = max(timeout_s, 2 * self._cluster.block_time_s + _GRACE_S, stalled_before_s)
             is_due = stalled_s >= timeout_s and not self._is_on_time(now)
+            if is_due and self._has_early_clients():
+                timeout_s += _PEER_WAIT_S
         if is_due and stalled_s >= timeout_s:
             self._transfer_leadership(now, stalled_s, cause)
 

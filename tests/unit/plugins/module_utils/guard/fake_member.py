@@ -124,6 +124,8 @@ class FakeMember:
     def is_active(self) -> bool:
         return self.has_follower_role
 
+    is_connected = is_active
+
     # Its Raft port
 
     def query_member(self, address: str, **_timeout: float) -> RaftMember:

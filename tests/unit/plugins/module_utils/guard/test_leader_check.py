@@ -17,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
     CLEARED_TERM,
     HAS_LED,
     LOGGED_HEIGHT,
+    PRODUCING_TERM,
     UNGUARDED_HEIGHT,
     read_height,
 )
@@ -125,6 +126,20 @@ def test_a_slow_response_does_not_kill_a_complete_leader_of_a_fast_chain(member,
     member.height, member.response_times_s = 205, iter(times_s)
     assert member.elect() == []
     assert read_height(str(member.directory), CLEARED_TERM) == 3
+
+
+def test_a_leader_is_cleared_once_its_follower_role_has_ended_and_producing_after_its_block(member):
+    def read_terms():
+        member.run(20)
+        return [read_height(str(member.directory), name) for name in (CLEARED_TERM, PRODUCING_TERM)]
+
+    member.height, member.has_follower_role = 205, True
+    member.elect()
+    assert read_terms() == [0, 2]
+    member.has_follower_role = False
+    assert read_terms() == [3, 2]
+    member.sign(206)
+    assert read_terms() == [3, 3]
 
 
 # A leader that lacks a block

@@ -65,6 +65,7 @@ def test_the_service_knows_whether_the_chain_is_lazy(host: FakeHost, longest_int
     update_profile(host, longest_interval_s=longest_interval_s)
     host.install()
     assert host.read_config("watch")["is_lazy"] is is_lazy
+    assert host.read_config("watch")["waits_for_block"] is not is_lazy
 
 
 def test_the_zipapp_serves_http(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:

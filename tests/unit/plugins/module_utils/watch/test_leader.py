@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
     CLEARED_TERM,
+    PRODUCING_TERM,
     publish_height,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftProbeError
@@ -39,7 +40,40 @@ def route(tmp_path, mode, **fields):
     return leader.LeaderRoute(WatchConfig("", 0, "", "", switch=str(tmp_path / "current"), **fields))
 
 
-def test_a_new_leader_waits_for_its_guard_or_its_first_block(node, tmp_path):
+def test_a_cleared_leader_gets_no_clients_before_its_first_block(node, tmp_path):
+    accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}, waits_for_block=True).accepts_clients
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    assert not accepts()
+    publish_height(str(tmp_path), PRODUCING_TERM, 3)
+    assert accepts()
+    node.term = 4
+    assert not accepts()
+
+
+def test_a_leader_without_a_guard_gets_no_clients_before_its_first_block(node, tmp_path):
+    accepts = route(tmp_path, "raft", waits_for_block=True).accepts_clients
+    assert not accepts()
+    node.block_ns = time.time_ns() + 1
+    assert accepts()
+
+
+def test_peered_execution_clients_serve_reads_without_a_block(node, tmp_path, monkeypatch):
+    monkeypatch.setattr(leader, "read_proxy", lambda _unit: SimpleNamespace(is_peered=True))
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    assert route(tmp_path, "raft", raft_logs={"cluster": 1}, waits_for_block=True).accepts_clients()
+
+
+@pytest.mark.parametrize(
+    ("waits", "cleared", "producing", "expected"),
+    [(False, 3, 2, True), (True, 3, 2, False), (False, 2, 1, False), (False, 3, 3, False)],
+)
+def test_early_clients_are_those_before_the_first_block(node, tmp_path, waits, cleared, producing, expected):
+    publish_height(str(tmp_path), CLEARED_TERM, cleared)
+    publish_height(str(tmp_path), PRODUCING_TERM, producing)
+    assert leader.has_early_clients(WatchConfig("", 0, "", "", waits_for_block=waits)) is expected
+
+
+def test_a_lazy_leader_waits_for_its_guard_or_its_first_block(node, tmp_path):
     accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}).accepts_clients
     assert not accepts()
     publish_height(str(tmp_path), CLEARED_TERM, 3)

@@ -63,11 +63,11 @@ def run_monitor(fake_clock, monkeypatch):
     monkeypatch.setattr(stalled_leader, "query_member", ask)
     monkeypatch.setattr(stalled_leader, "trigger_election", lambda address: asked.append((fake_clock.now, address)))
 
-    def call(member, seconds, *, others=None, has_client=True, successors=None):
+    def call(member, seconds, *, others=None, has_client=True, **options):
         indexes.update(others or {})
         cluster = Cluster("node-1", list(indexes), 1.0)
         monitor = StalledLeaderMonitor(
-            cluster, member, member if has_client else None, fake_clock, successors=successors, is_lazy=member.is_lazy
+            cluster, member, member if has_client else None, fake_clock, is_lazy=member.is_lazy, **options
         )
         while fake_clock.now < seconds:
             monitor.poll()
@@ -258,3 +258,7 @@ def test_an_outage_gives_the_next_stalled_leader_no_more_time(fake_clock, monkey
     assert chain.run(blocks + 1.5) == blocks
     chain.elect("node-2")
     assert chain.run(12) > 0
+
+
+def test_a_leader_with_early_clients_may_finish_its_wait_for_peers(fake_clock, run_monitor):
+    assert run_monitor(FakeMember(fake_clock), 40, has_early_clients=lambda: True) == [(38, "node-2:1")]
