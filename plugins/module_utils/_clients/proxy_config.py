@@ -62,6 +62,7 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
         if proxy.has_execution_client:
             sections.append(_render_relayed(unit, proxy, _WEBSOCKETS))
         sections += [_render_relay(proxy), *(_render_loopback(proxy, port) for port in proxy.loopback_ports)]
+    sections.append(_render_stats(unit))  # last, because the state file has the numbers of the backends
     return "\n".join([MARK, *("\n".join([*lines, ""]) for lines in sections)])
 
 
@@ -71,7 +72,6 @@ def _render_global(unit: str) -> list[str]:
         f"    hard-stop-after {STOP_TIMEOUT_S}s",
         "    # It limits the headers, and the size of a held request whose client is seen to give up.",
         f"    tune.bufsize {_BUFFER_BYTES}",
-        f"    stats socket '{stats_socket_path(unit)}' mode 666 level user",
         "    # Without this file, HAProxy sends requests to followers until its first health check.",
         f"    server-state-file '{server_state_path(unit)}'",
     ]
@@ -273,6 +273,18 @@ def _render_loopback(proxy: Proxy, port: int) -> list[str]:
         f"    http-request del-header {_PORT_HEADER}",
         f"    server service {join_address(proxy.service_address(port), port)} track {BACKEND}/{proxy.address}",
         f"    server clients {intercept_address(proxy, '127.0.0.1', port)} backup",
+    ]
+
+
+def _render_stats(unit: str) -> list[str]:
+    return [
+        "# Not HAProxy's CLI: even at its lowest level, that prints and changes maps and ACLs.",
+        "frontend stats",
+        f"    bind '{stats_socket_path(unit)}' mode 666",
+        "    # These connections count towards the limit for clients.",
+        "    maxconn 10",
+        *(f"    timeout {name} 5s" for name in ("http-request", "http-keep-alive", "client")),
+        "    stats uri /",
     ]
 
 

@@ -14,7 +14,7 @@ from urllib.parse import urlsplit
 from .._member import listeners, proxy_key
 from .._member.client_peers import Peers, read_peers
 from .._member.client_proxy import HEALTH_PATH, KEY_HEADER, Proxy, proxy_directory, proxy_table, read_proxy
-from .._member.proxy_probe import ProxyError, probe_client_ports, read_leader_checks
+from .._member.proxy_probe import ProxyError, has_open_cli, probe_client_ports, read_leader_checks
 from .._node.client_flags import LISTENERS
 from .._node.http_client import HttpError, request
 from .._system.host_port import join_address
@@ -80,6 +80,7 @@ def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
         "unreached": {},
         "moved": [],
         "is_outdated": proxy.uid is None,
+        "has_open_cli": False,
     }
     try:
         checks = read_leader_checks(unit, proxy)
@@ -93,6 +94,7 @@ def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
     for name in checks.silent:
         unreached[name].append(proxy.watch_port)
     status["leaders"], status["unreached"] = checks.leaders, unreached
+    status["has_open_cli"] = has_open_cli(unit)
     return status
 
 

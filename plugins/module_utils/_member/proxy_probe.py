@@ -12,7 +12,7 @@ import os
 import socket
 import typing as t
 
-from .._node.http_client import HttpError, request
+from .._node.http_client import HttpError, request, request_unix_socket
 from .._system import socket_priority
 from .._system.errors import HaError
 from .._system.host_port import join_address
@@ -52,11 +52,33 @@ def read_stats(unit: str, proxy: Proxy) -> list[dict[str, str]]:
 
 
 def _read_stats_socket(unit: str) -> bytes:
+    # An upgrade can replace the CLI between two attempts.
+    text = _read_stats_page(unit) or _read_stats_from_cli(unit) or _read_stats_page(unit)
+    if not text:
+        raise OSError("its socket returns no statistics")
+    return text
+
+
+def _read_stats_page(unit: str) -> bytes | None:
+    reply = request_unix_socket(stats_socket_path(unit), "/;csv", timeout=_TIMEOUT_S, max_bytes=_MAX_STATS_BYTES)
+    return reply.body if reply and reply.status == 200 else None
+
+
+def _read_stats_from_cli(unit: str) -> bytes | None:
     with socket.socket(socket.AF_UNIX) as sock, sock.makefile("rb") as reply:
         sock.settimeout(_TIMEOUT_S)
         sock.connect(stats_socket_path(unit))
         sock.sendall(b"show stat\n")
-        return reply.read(_MAX_STATS_BYTES)
+        text = reply.read(_MAX_STATS_BYTES)
+    return text if text.startswith(b"# pxname") else None
+
+
+def has_open_cli(unit: str) -> bool:
+    """Return whether the running HAProxy serves its CLI to every local account, as that of version 1.2.0 does."""
+    try:
+        return not _read_stats_page(unit) and bool(_read_stats_from_cli(unit))
+    except OSError:
+        return False
 
 
 def read_leader_checks(unit: str, proxy: Proxy) -> LeaderChecks:

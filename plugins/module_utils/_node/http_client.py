@@ -150,6 +150,21 @@ def exchange(host: str, port: int, message: bytes, *, timeout: float, max_bytes:
     return reply
 
 
+def request_unix_socket(path: str, target: str, *, timeout: float, max_bytes: int) -> Reply | None:
+    """Send a GET to a Unix socket. Return None if its server sends no valid HTTP reply. Raise OSError."""
+    deadline = time.monotonic() + timeout
+    with socket.socket(socket.AF_UNIX) as sock:
+        sock.settimeout(timeout)
+        sock.connect(path)
+        connection = http.client.HTTPConnection("localhost")
+        connection.sock = t.cast("socket.socket", _Stream(sock, deadline, max_bytes))
+        try:
+            connection.request("GET", target, headers={"Connection": "close"})
+            return _read_reply(connection.getresponse())
+        except (ConnectionError, ValueError, http.client.HTTPException, _TooLongError):
+            return None
+
+
 def mask_url(url: str) -> str:
     """Return a URL with its credentials masked, for use in messages."""
     return printable(str(without_secrets("", url)))

@@ -97,6 +97,7 @@ class ProxyStatus(t.TypedDict):
 
     ``unreached``: the ports of each member to which it cannot connect. ``moved``: the ports at which the service
     listens on other addresses than the proxy intercepts. ``is_outdated``: whether version 1.1.0 has installed it.
+    ``has_open_cli``: whether every local account can use HAProxy's CLI, as under version 1.2.0.
     """
 
     ports: t.Sequence[int]
@@ -106,6 +107,7 @@ class ProxyStatus(t.TypedDict):
     unreached: t.Mapping[str, t.Sequence[int]]
     moved: t.Sequence[int]
     is_outdated: bool
+    has_open_cli: bool
 
 
 class PeerStatus(t.TypedDict):

@@ -11,6 +11,7 @@ import http.client
 import http.server
 import json
 import os
+import signal
 import socket
 import socketserver
 import subprocess
@@ -146,13 +147,16 @@ class Host:
         """Start HAProxy without any capability."""
         fds = [sock.fileno() for sock in self.sockets]
         account = ["setpriv", f"--reuid={PROXY_UID}", f"--regid={PROXY_UID}", "--clear-groups"]
-        command = [*account, "haproxy", "-db", "-f", proxy_config.config_path(self.name)]
+        master = ["-W"] if self.world.can_reload else []
+        command = [*account, "haproxy", *master, "-db", "-f", proxy_config.config_path(self.name)]
         with self.inside():
             launcher = [sys.executable, "-IS", "-c", _LAUNCHER, ",".join(map(str, fds))]
-            self.haproxy = self.world.spawn(*launcher, *command, pass_fds=fds)
+            self.haproxy = self.world.spawn(*launcher, *command, pass_fds=fds, start_new_session=True)
+        self.world.stack.callback(self.stop)
 
     def stop(self):
-        self.haproxy.kill()
+        if self.haproxy.returncode is None:
+            os.killpg(self.haproxy.pid, signal.SIGKILL)
         self.haproxy.wait()
 
     def leaders(self):
@@ -201,7 +205,8 @@ class Host:
 class World:
     """By default the client connects to member a, and c leads. ``listen``: wildcard, private or loopback."""
 
-    def __init__(self, stack, prefix, *, listen="private", is_peered=False, is_evm=True):
+    def __init__(self, stack, prefix, *, listen="private", is_peered=False, is_evm=True, can_reload=False):
+        self.can_reload = can_reload
         self.stack, self.leader, self.received, self.prefix = stack, "c", [], prefix
         self.inner_prefix, self.client_address = "fd00:88::" if ":" in prefix else "10.87.254.", f"{prefix}9"
         self.loopback, self.client_side = "::1" if ":" in prefix else "127.0.0.1", self.namespace()
