@@ -28,9 +28,20 @@ options:
       - V(proxy_keyed) creates the key with which the proxy reaches the leader's loopback ports. It stays on the host.
       - V(proxy_started) starts or reloads the proxy. V(proxy_tested) fails unless it reaches every running member.
       - V(proxy_switched) hands the client ports to the proxy, or removes a proxy that is no longer wanted.
+      - V(proxy_rekeyed) replaces a key of version 1.2.0 with the one that V(proxy_keyed) has prepared.
     type: str
     required: true
-    choices: [read, probed, inspected, peered, leader_served, proxy_keyed, proxy_started, proxy_tested, proxy_switched]
+    choices:
+      - read
+      - probed
+      - inspected
+      - peered
+      - leader_served
+      - proxy_keyed
+      - proxy_started
+      - proxy_tested
+      - proxy_switched
+      - proxy_rekeyed
   member:
     description: This host's C(name), the C(cluster), the sequencer's C(profile), the C(run) and the C(watch_port).
     type: dict

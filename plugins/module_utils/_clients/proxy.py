@@ -22,7 +22,7 @@ from .._facts.client_path import are_rules_loaded, find_closed_ports, query_prox
 from .._member import client_proxy, proxy_key
 from .._member.client_proxy import Proxy, proxy_directory, proxy_table, proxy_user, read_proxy, record_path
 from .._member.member import Member
-from .._member.proxy_probe import ProxyError, probe_client_ports
+from .._member.proxy_probe import ProxyError, is_waiting_for_leader, probe_client_ports
 from .._system import files, systemd, tools
 from .._system.accounts import create_account
 from .._system.errors import HaError, printable
@@ -94,7 +94,9 @@ def create_key(member: Member, *, check: bool) -> list[str]:
     if proxy_key.read_key(member.unit):
         return changes
     if not check:
-        proxy_key.create_key(member.unit, pwd.getpwnam(proxy_user(member.unit)).pw_gid)
+        # HAProxy can restart, and load this key, before its configuration is replaced.
+        is_exposed = proxy_config.exposes_key(member.unit)
+        proxy_key.create_key(member.unit, pwd.getpwnam(proxy_user(member.unit)).pw_gid, is_exposed=is_exposed)
     return [*changes, f"write {proxy_key.key_path(member.unit)}"]
 
 
@@ -150,7 +152,7 @@ def start(member: Member, spec: ProxySpec, host: ProxyHost, running: t.Sequence[
     if needs_restart:
         _restart(unit, service)
     else:
-        _reload(service)
+        reload(unit, proxy)
     files.remove_files([reload_due, restart_due])
     return changes
 
@@ -179,7 +181,11 @@ def _restart(unit: str, service: str) -> None:
         raise HaError(f"{failed} does not start: {systemd.last_exit_summary(failed)}") from exc
 
 
-def _reload(service: str) -> None:
+def reload(unit: str, proxy: Proxy) -> None:
+    """Have HAProxy read its files again, and wait until its old workers have exited."""
+    # An old worker would never learn of the next leader, and so fail the requests that it holds.
+    wait_until(lambda: not is_waiting_for_leader(unit, proxy), bool, timeout=proxy_config.HOLD_S, interval=0.2)
+    service = service_unit(PROXY, unit)
     master = systemd.read_main_pid(service)
     if not master:  # it has just exited, and starts with the new configuration
         return

@@ -17,6 +17,7 @@ from .._member.client_proxy import (
     proxy_directory,
     stats_socket_path,
 )
+from .._system.files import read_bytes
 from .._system.host_port import bracket_host, join_address
 from .._system.paths import MARK
 from .._system.trusted_path import TrustedPath, join
@@ -49,6 +50,12 @@ def config_path(unit: str) -> TrustedPath:
 
 def server_state_path(unit: str) -> TrustedPath:
     return join(proxy_directory(unit), "all-down.state")
+
+
+def exposes_key(unit: str) -> bool:
+    """Return whether the installed configuration loads the key and serves the CLI, as that of version 1.2.0 does."""
+    config = (read_bytes(config_path(unit)) or b"").decode()
+    return "stats socket" in config and proxy_key.key_path(unit) in config
 
 
 def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
@@ -249,8 +256,15 @@ def _render_relayed(unit: str, proxy: Proxy, backend: str) -> list[str]:
     ]
 
 
+def _list_digests(proxy: Proxy) -> list[str]:
+    digests: set[str | None] = set()
+    for relay in proxy.relays.values():
+        digests.update([relay["key_digest"], *relay.get("replacement_digests", ())])
+    return sorted(filter(None, digests))
+
+
 def _render_relay(proxy: Proxy) -> list[str]:
-    digests = " ".join(filter(None, (relay["key_digest"] for relay in proxy.relays.values())))
+    digests = " ".join(_list_digests(proxy))
     return [
         "# A member's containers and programs have its address, but not its key.",
         f"frontend {RELAY}",

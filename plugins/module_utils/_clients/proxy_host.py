@@ -23,10 +23,10 @@ from .._system.process import run
 from .._system.procfs import LISTEN, listening_sockets_of, tcp_sockets
 from .._system.service_names import PROXY, WATCH, service_unit
 from .._system.trust import user_name
-from .._types.clients import ClientPort, LocalPrograms, ProxyHost
+from .._types.clients import ClientPort, LocalPrograms, ProxyHost, Relay
 from . import nftables_service
 from .execution_unit import ExecutionUnit
-from .proxy_config import HAS_KEEPALIVE_OPTIONS
+from .proxy_config import HAS_KEEPALIVE_OPTIONS, exposes_key
 from .proxy_rules import render_rules
 from .proxy_units import socket_unit
 
@@ -44,13 +44,29 @@ def inspect_host(member: Member, client: ExecutionUnit | None, reserved: t.Seque
         "ports": _list_client_ports(member, client, reserved, intercepted),
         "intercepted": intercepted,
         "relayed": installed.loopback_ports if installed else [],
-        "relay": {"port": port, "key_digest": proxy_key.read_digest(member.unit)},
+        "relay": read_relay(member.unit, port),
         "local": _inspect_local_programs(member, client, installed),
         "problem": _find_host_problem(member, port, version),
         "has_haproxy": version is not None,
         "has_old_haproxy": version is not None and version < HAS_KEEPALIVE_OPTIONS,
         "missing_nftables_line": nftables_service.find_missing_line(),
     }
+
+
+def read_relay(unit: str, port: int) -> Relay:
+    return {
+        "port": port,
+        "key_digest": proxy_key.read_digest(unit),
+        "has_old_key": has_old_key(unit),
+        "replacement_digests": [proxy_key.digest_key(key) for key in proxy_key.read_replacement(unit) or ()],
+    }
+
+
+def has_old_key(unit: str) -> bool:
+    if exposes_key(unit) or proxy_key.read_replacement(unit):
+        return True
+    key = proxy_key.read_key(unit)
+    return key is not None and proxy_key.is_old(key)
 
 
 def _list_client_ports(

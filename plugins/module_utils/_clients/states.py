@@ -10,12 +10,12 @@ import typing as t
 
 from .._facts.port import connect, endpoint_targets
 from .._member.client_peers import read_peers
-from .._member.client_proxy import read_proxy
+from .._member.client_proxy import is_key_replacement_due, read_proxy
 from .._member.member import Member
 from .._services import member_services
 from .._system.errors import HaError
 from .._types.clients import ClientHost, PeerSpec, ProxyHost, ProxySpec
-from . import peering, proxy, proxy_host
+from . import key_replacement, peering, proxy, proxy_host
 from .execution_unit import read_execution_unit
 
 
@@ -68,8 +68,21 @@ def serve_leader(request: Request) -> dict[str, t.Any]:
 
 
 def create_proxy_key(request: Request) -> dict[str, t.Any]:
-    is_needed = request.proxy and request.proxy["relays"]
-    return {"changes": proxy.create_key(request.member, check=request.check) if is_needed else []}
+    member, check, spec = request.member, request.check, request.proxy
+    if not spec or not spec["relays"]:
+        return {"changes": []}
+    changes = proxy.create_key(member, check=check)
+    if is_key_replacement_due(spec):
+        changes += key_replacement.prepare(member.unit, check=check)
+    return {"changes": changes}
+
+
+def replace_proxy_key(request: Request) -> dict[str, t.Any]:
+    member, spec, host = request.member, request.proxy, request.host
+    if not spec or not host or not is_key_replacement_due(spec):
+        return {"changes": []}
+    described = proxy.describe(member, spec, host)
+    return {"changes": key_replacement.activate(member, described, request.running, check=request.check)}
 
 
 def start_proxy(request: Request) -> dict[str, t.Any]:
@@ -96,7 +109,7 @@ def switch_proxy(request: Request) -> dict[str, t.Any]:
 
 
 def list_pending(request: Request) -> dict[str, t.Any]:
-    steps = (set_peers, create_proxy_key, start_proxy, switch_proxy)
+    steps = (set_peers, create_proxy_key, start_proxy, switch_proxy, replace_proxy_key)
     return {"pending": [change for step in steps for change in step(request._replace(check=True))["changes"]]}
 
 
@@ -110,4 +123,5 @@ STATES: dict[str, t.Callable[[Request], dict[str, t.Any]]] = {
     "proxy_started": start_proxy,
     "proxy_tested": test_proxy,
     "proxy_switched": switch_proxy,
+    "proxy_rekeyed": replace_proxy_key,
 }

@@ -13,7 +13,15 @@ from urllib.parse import urlsplit
 
 from .._member import listeners, proxy_key
 from .._member.client_peers import Peers, read_peers
-from .._member.client_proxy import HEALTH_PATH, KEY_HEADER, Proxy, proxy_directory, proxy_table, read_proxy
+from .._member.client_proxy import (
+    HEALTH_PATH,
+    KEY_HEADER,
+    Proxy,
+    includes_old_key,
+    proxy_directory,
+    proxy_table,
+    read_proxy,
+)
 from .._member.proxy_probe import ProxyError, has_open_cli, probe_client_ports, read_leader_checks
 from .._node.client_flags import LISTENERS
 from .._node.http_client import HttpError, request
@@ -81,6 +89,7 @@ def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
         "moved": [],
         "is_outdated": proxy.uid is None,
         "has_open_cli": False,
+        "admits_old_key": includes_old_key(proxy.relays),
     }
     try:
         checks = read_leader_checks(unit, proxy)
@@ -88,8 +97,9 @@ def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
         status["error"] = exc.message
         return status
     unreached = find_closed_ports(proxy.members, {name: proxy.entry_ports(name) for name in proxy.members})
+    key = proxy_key.read_key(unit) or ""
     for name, relay in proxy.relays.items():
-        if relay["port"] not in unreached[name] and not _admits_key(unit, proxy.members[name], relay["port"]):
+        if relay["port"] not in unreached[name] and not admits_key(key, proxy.members[name], relay["port"]):
             unreached[name].append(relay["port"])
     for name in checks.silent:
         unreached[name].append(proxy.watch_port)
@@ -98,8 +108,8 @@ def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
     return status
 
 
-def _admits_key(unit: str, address: str, port: int) -> bool:
-    url, headers = f"http://{join_address(address, port)}{HEALTH_PATH}", {KEY_HEADER: proxy_key.read_key(unit) or ""}
+def admits_key(key: str, address: str, port: int) -> bool:
+    url, headers = f"http://{join_address(address, port)}{HEALTH_PATH}", {KEY_HEADER: key}
     try:
         return request(url, timeout=2, max_bytes=1 << 16, headers=headers).status == 200
     except HttpError:

@@ -17,7 +17,7 @@ from .._system.service_names import PROXY, service_name
 from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
-    from .._types.clients import Relay
+    from .._types.clients import ProxySpec, Relay
 
 PROXY_DIR, RUN_DIR = TrustedPath("/etc/evnode-proxy"), TrustedPath("/run")
 HEALTH_PATH = "/evnode-proxy-health"
@@ -88,6 +88,15 @@ class Proxy(t.NamedTuple):
 
 def are_loopback(addresses: t.Iterable[str]) -> bool:
     return all(ipaddress.ip_address(address).is_loopback for address in addresses)
+
+
+def includes_old_key(relays: t.Mapping[str, Relay]) -> bool:
+    return any(relay.get("has_old_key", True) for relay in relays.values())
+
+
+def is_key_replacement_due(spec: ProxySpec) -> bool:
+    """A member that is being removed is not read. It would refuse the new keys, and it may be the leader."""
+    return includes_old_key(spec["relays"]) and spec["members"].keys() <= spec["relays"].keys()
 
 
 def proxy_directory(unit: str) -> TrustedPath:

@@ -90,6 +90,17 @@ def read_leader_checks(unit: str, proxy: Proxy) -> LeaderChecks:
     )
 
 
+def is_waiting_for_leader(unit: str, proxy: Proxy) -> bool:
+    """Return whether HAProxy has requests, but no leader to send them to."""
+    try:
+        if read_leader_checks(unit, proxy).leaders:
+            return False
+        rows = read_stats(unit, proxy)
+    except ProxyError:
+        return False
+    return any(row.get("# pxname", "").startswith(BACKEND) and row.get("scur") != "0" for row in rows)
+
+
 def probe_client_ports(proxy: Proxy, timeout: float = _TIMEOUT_S) -> bool:
     """Connect to each intercepted address like a client, and return whether the proxy has a leader.
 

@@ -18,7 +18,17 @@ class ClientPort(t.TypedDict):
     problem: str | None
 
 
-class Relay(t.TypedDict):
+class _KeyReplacement(t.TypedDict, total=False):
+    """A record of version 1.2.0 lacks these. ``has_old_key``: whether the proxy may send a disclosed key.
+
+    ``replacement_digests``: those of the old and the new key, while one replaces the other.
+    """
+
+    has_old_key: bool
+    replacement_digests: t.Sequence[str]
+
+
+class Relay(_KeyReplacement):
     """The port at which a member's proxy admits the others for its loopback ports, and the SHA-256 of its own key."""
 
     port: int
@@ -98,6 +108,7 @@ class ProxyStatus(t.TypedDict):
     ``unreached``: the ports of each member to which it cannot connect. ``moved``: the ports at which the service
     listens on other addresses than the proxy intercepts. ``is_outdated``: whether version 1.1.0 has installed it.
     ``has_open_cli``: whether every local account can use HAProxy's CLI, as under version 1.2.0.
+    ``admits_old_key``: whether it admits a key that could be read in that way.
     """
 
     ports: t.Sequence[int]
@@ -108,6 +119,7 @@ class ProxyStatus(t.TypedDict):
     moved: t.Sequence[int]
     is_outdated: bool
     has_open_cli: bool
+    admits_old_key: bool
 
 
 class PeerStatus(t.TypedDict):

@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Collection, Iterator
 from urllib.parse import urlsplit
 
+from ...module_utils._member.client_proxy import is_key_replacement_due
 from ...module_utils._system.errors import HaError
 from .._findings.finding import BLOCK, WARN, Finding, declare_rule, format_table, is_blocked, merge_equal
 from .._run.chain import Endpoint
@@ -36,6 +37,7 @@ PORT_FILTERED = declare_rule(
 class ClientPathCheck(t.TypedDict):
     has_proxy: bool
     needs_keys: bool
+    replaces_keys: bool
     lines: t.Sequence[str]
 
 
@@ -106,6 +108,7 @@ def require_client_path(run: Run) -> ClientPathCheck:
     return {
         "has_proxy": proxy.spec is not None,
         "needs_keys": bool(proxy.spec and not all(relay["key_digest"] for relay in proxy.spec["relays"].values())),
+        "replaces_keys": bool(proxy.spec and is_key_replacement_due(proxy.spec)),
         "lines": format_table(findings).splitlines()[:-1] if is_news else [],
     }
 

@@ -8,12 +8,12 @@
   evnode.sequencer_ha.client_path:
     state: proxy_keyed
   any_errors_fatal: true
-  when: clients_checked.needs_keys
+  when: clients_checked.needs_keys or clients_checked.replaces_keys
 
 - name: Read the digests of the keys
   ansible.builtin.include_tasks:
     file: read.yml
-  when: clients_checked.needs_keys
+  when: clients_checked.needs_keys or clients_checked.replaces_keys
 
 - name: Start the proxy
   evnode.sequencer_ha.client_path:
@@ -36,3 +36,8 @@
   ansible.builtin.include_tasks:
     file: leader.yml
   when: clients_read.host.proxy.intercepted | length > 0 and clients_switched.changes | length > 0
+
+- name: Replace the keys of version 1.2.0
+  ansible.builtin.include_tasks:
+    file: replace_keys.yml
+  when: clients_checked.replaces_keys

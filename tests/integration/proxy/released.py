@@ -12,7 +12,7 @@ import sys
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_config
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key
 
 _AS_NOBODY = """
 import os, socket, sys
@@ -40,6 +40,7 @@ def make_released_world(make_world, listen="loopback"):
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(proxy_config, "_render_global", render_with_cli)
         patch.setattr(proxy_config, "_render_stats", lambda _unit: [])
+        patch.setattr(proxy_key, "_PREFIX", "")
         world = make_world(listen=listen, can_reload=True)
     world.elect("c")
     return world

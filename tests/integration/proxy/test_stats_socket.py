@@ -46,7 +46,7 @@ def test_a_reload_closes_the_cli_and_drops_its_changes(make_world, monkeypatch):
 
     Path(proxy_config.config_path("c")).write_text(proxy_config.render_config("c", host.proxy, read_haproxy_version()))
     monkeypatch.setattr(systemd, "read_main_pid", lambda _service: host.haproxy.pid)
-    proxy._reload("c")
+    proxy.reload("c", host.proxy)
     world.elect("c")
     status, is_serving = read(host)
     assert (status["has_open_cli"], status["leaders"], is_serving) == (False, ["c"], True)

@@ -14,6 +14,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.hosts
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.path import (
     check_client_path,
     describe_routing,
+    require_client_path,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.peers import are_all_peered, plan_peers
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.proxy import plan_proxy
@@ -93,6 +94,20 @@ def test_ways_that_cannot_be_routed_are_reported_before_anything_is_intercepted(
     run = with_proxy({"ports": [OPEN], "has_old_haproxy": True, "missing_nftables_line": 'include "x"'})
     assert results(run) == [("proxy-old-haproxy", "warn"), ("proxy-reload-gap", "warn")]
     assert plan_proxy(run).findings[-1].remedy.endswith('include "x"')
+
+
+@pytest.mark.parametrize(
+    ("port", "old_keys", "expected"),
+    [
+        (LOCAL, [False, True, False], True),
+        (LOCAL, [False] * 3, False),
+        (OPEN, [True] * 3, False),
+        (LOCAL, [True] * 2, False),
+    ],
+)
+def test_only_old_keys_in_use_are_replaced_and_only_with_all_members(port, old_keys, expected):
+    hosts = [{"ports": [port], "relay": {"has_old_key": is_old}} for is_old in old_keys]
+    assert require_client_path(with_proxy(*hosts, evnode_proxy_ports=[8545]))["replaces_keys"] is expected
 
 
 def test_an_unfit_host_and_a_filtered_port_block():
