@@ -24,6 +24,7 @@ from .._system.duties import read_failed_duties
 from .._system.errors import HaError, printable
 from .._system.service_names import DA_MONITOR, DAEMONS, GUARD, WATCH
 from .leader import read_role
+from .node_memory import read_node_memory
 
 if t.TYPE_CHECKING:
     from .._member.history import History
@@ -46,6 +47,8 @@ HELP = {
     "da_balance_utia": "Balance of the account that pays for the member's submissions, in utia.",
     "da_node_usable": "With self-repair: 1 if the access test has found no problem, and the DA node has a new block.",
     "repair_slot_blocks": "With self-repair: a third of the blocks in a member's turn. All members need the same.",
+    "memory_anonymous_bytes": "Anonymous memory of the processes in the node's unit.",
+    "memory_available_bytes": "How much more memory the node can get from the host, within its cgroup limits.",
     "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
     "maintenance": "1 if this member is stopped for maintenance, or by a halt of the chain.",
@@ -93,6 +96,10 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     def da_access() -> dict[str, t.Any]:
         return da_monitor.read_metrics(da_monitor.runtime_directory(config.unit))
 
+    def memory() -> dict[str, t.Any]:
+        found = read_node_memory(config.unit)
+        return {"memory_anonymous_bytes": found.anonymous, "memory_available_bytes": found.available}
+
     def raft() -> dict[str, t.Any]:
         member = query_member(config.raft_address)
         return {"raft_term": member.term, "raft_index": member.last_index}
@@ -124,7 +131,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     def role() -> dict[str, t.Any]:
         return {"leader": int(read_role(config) is not None)}
 
-    parts = [role, node, da, da_access, raft, guard, guard_raft_log, proxy]
+    parts = [role, node, da, da_access, memory, raft, guard, guard_raft_log, proxy]
     if config.execution_rpc:
         values["client_up"] = 0
         parts.append(client)
