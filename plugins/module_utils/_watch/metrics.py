@@ -35,6 +35,8 @@ _TOTAL_TIMEOUT_S = 3.0  # Prometheus times out after 5 s
 _CHECKPOINT_INTERVAL = 100
 """The hash of every block at a multiple of this height is a metric: if it differs between members, they have forked."""
 _READ_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
+_last_chain_ids: dict[str, str] = {}
+"""By RPC address. If the label were missing while the node is down, each crash would start new series and alerts."""
 
 HELP = {
     "up": "1 if the node responds.",
@@ -71,13 +73,13 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     ``history``: the result of the orphaned block detection.
     """
     values: dict[str, t.Any] = {"up": 0, "maintenance": int(is_kept_stopped(config.unit))}
-    chain, label = "", ""
+    chain, label = _last_chain_ids.get(config.rpc_address, ""), ""
 
     def node() -> dict[str, t.Any]:
         nonlocal chain, label
         client = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S, total=_TOTAL_TIMEOUT_S)
         state = client.state()
-        chain = _escape_label(str(state["chain_id"]))
+        chain = _last_chain_ids[config.rpc_address] = _escape_label(str(state["chain_id"]))
         last = state["height"] // _CHECKPOINT_INTERVAL * _CHECKPOINT_INTERVAL
         label = f'height="{last}"'
         digest = client.hash_of(last) if last else None
@@ -152,7 +154,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     for name, samples in series.items():
         lines += [f"# HELP evnode_ha_{name} {HELP[name]}", f"# TYPE evnode_ha_{name} gauge"]
         for own_labels, value in samples.items():
-            # Alerts use the last value of "maintenance", so it has to stay one series while the node stops and starts.
+            # Alerts use the last value of "maintenance", so it has to stay one series, also after a reboot.
             chain_label = f'chain_id="{chain}"' if chain and name != "maintenance" else ""
             labels = ",".join(filter(None, (chain_label, own_labels)))
             lines.append(f"evnode_ha_{name}{{{labels}}} {value}" if labels else f"evnode_ha_{name} {value}")

@@ -210,6 +210,14 @@ def test_a_node_that_is_down_is_reported_as_down():
     assert samples == {"evnode_ha_up 0", "evnode_ha_leader 0", "evnode_ha_client_up 0", "evnode_ha_maintenance 0"}
 
 
+def test_series_keep_their_labels_while_the_node_is_down(recorded_node):
+    node = recorded_node("single")
+    config = WatchConfig("", 0, node.address, "127.0.0.1:1")
+    (series,) = re.findall(r"^(evnode_ha_up\{chain_id=.*) 1$", metrics.render_metrics(config), re.MULTILINE)
+    node.put("POST", "/evnode.v1.StoreService/GetState", {}, {"status": 500, "body": ""})
+    assert f"{series} 0" in metrics.render_metrics(config).splitlines()
+
+
 def test_the_name_of_a_chain_stays_a_label(recorded_node):
     """A process that responds in the node's place must not be able to inject metrics."""
     node = recorded_node("single")
