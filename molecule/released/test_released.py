@@ -21,7 +21,7 @@ from lab import chain, fleet, machine
 from lab.bench import export_tree
 from lab.image import Spec
 from lab.settings import CHECKOUT, Host, Settings
-from lab.testkit import archive, history, power, raft_access, recovery
+from lab.testkit import archive, halt, history, power, raft_access, recovery
 from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 
@@ -30,9 +30,10 @@ PACKAGES = "haproxy"
 # Releases before data format 5 cannot migrate a host with systemd 255 or later.
 OLDER_IMAGE = Spec("12")
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
-NEWEST = "2d1b2e4"
+NEWEST = "e5f46b8"
+WITH_PROXY = ("2d1b2e4", NEWEST)
 # The commits that can write a backup.
-WITH_BACKUP = ("06dca0a", NEWEST)
+WITH_BACKUP = ("06dca0a", *WITH_PROXY)
 # The last commit that did not record the original configuration.
 UNRECORDED = "0b49b61"
 # The settings that the collection generates differently than a released commit did.
@@ -76,16 +77,16 @@ def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> C
 def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: bool) -> Cluster:
     if not is_new_lab:
         fleet.down(lab)
-        chain.up(dataclasses.replace(lab, image=OLDER_IMAGE))
+        chain.up(lab if release in WITH_PROXY else dataclasses.replace(lab, image=OLDER_IMAGE))
     defaults = json.loads(RELEASES[release].read_text(encoding="utf-8"))["settings"]
     settings = {name: value for name, value in defaults.items() if "{{" not in str(value)}
-    if release == NEWEST:
-        settings["evnode_client_proxy"] = True
+    # As in the example inventory of that commit.
+    settings |= {name: True for name in ("evnode_client_proxy", "evnode_self_repair") if name in settings}
     before = units(lab)
     source = export_tree(release)
     old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
     today = Controller(lab, directory / "today", settings=settings)
-    if release in ("06dca0a", NEWEST):
+    if release in WITH_BACKUP:
         plan = ("plan", "--tags", "plan", "--skip-tags", "preflight")
         (approval,) = set(re.findall(r"evnode_approved_plan=\w+", old.run(*plan).text))
         approved = today.run(*plan, "-e", approval)
@@ -162,7 +163,7 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
     """Run without tags. Only a member whose generated settings are outdated may be restarted."""
     settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
     pids, term = node_pids(lab), raft_access.read_term(lab)
-    with _losing_no_transaction(lab) if cluster.release == NEWEST else contextlib.nullcontext():
+    with _losing_no_transaction(lab) if cluster.release in WITH_PROXY else contextlib.nullcontext():
         outcome = cluster.today.run("no-tags")
     assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
@@ -170,7 +171,7 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
     assert all(REGENERATED.fullmatch(key) for keys in changed.values() for key in keys), changed
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
-    assert cluster.release not in (UNRECORDED, "06dca0a", NEWEST) or restarted == []
+    assert cluster.release not in (UNRECORDED, *WITH_BACKUP) or restarted == []
     assert restarted or raft_access.read_term(lab) == term, "the upgrade caused an election"
     assert "can reach the members' Raft port" not in outcome.text, outcome.tail()
     warns = "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
@@ -181,7 +182,7 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
 
 
 def restart(lab: Settings, cluster: Cluster, directory: Path) -> Outcome:
-    """Restart the members with another binary, which also turns on DA polling."""
+    """Restart the members with another binary, after which they all poll the DA layer."""
     binary = directory / "newer"
     binary.write_bytes(chain.binary(lab).read_bytes() + b"newer")
     outcome = cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={binary}")
@@ -206,6 +207,7 @@ COMMANDS = {
     "0b49b61": (run_without_tags, restart),
     "06dca0a": (run_without_tags, restart),
     "2d1b2e4": (run_without_tags, restart),
+    "e5f46b8": (run_without_tags, restart),
 }
 
 
@@ -222,7 +224,7 @@ def test_commands_of_today_run_the_cluster(
 
 
 def test_the_proxy_of_a_follower_still_reaches_the_leader(lab: Settings, cluster: Cluster) -> None:
-    if cluster.release != NEWEST:
+    if cluster.release not in WITH_PROXY:
         pytest.skip("not applicable: this release has no proxy")
     leader = power.wait_for_leader(lab)
     follower = next(host for host in lab.hosts if host != leader)
@@ -278,7 +280,7 @@ def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster:
     assert outcome.code == 0, outcome.errors()
     assert history.single_problems(lab, produced, cluster=True) == []
     without_proxy = ("-e", "evnode_client_proxy=false")
-    if cluster.release == NEWEST:
+    if cluster.release in WITH_PROXY:
         outcome = cluster.today.run("proxy-off", "--tags", "clients", *without_proxy)
         assert outcome.code == 0, outcome.errors()
     outcome = cluster.today.run("remove", "--tags", "remove", *without_proxy)
@@ -309,6 +311,24 @@ def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) ->
     assert outcome.code == 0, outcome.errors()
     assert history.produced(lab, host)[0] == int(confirmation[1]) + 1
     assert history.blocks(lab, host, 1, saved) == produced[:saved]
+
+
+@pytest.mark.extended
+def test_a_chain_that_the_release_has_halted_is_resumed(lab: Settings, directory: Path) -> None:
+    cluster = create_cluster("e5f46b8", lab, directory / "halted", is_new_lab=False)
+    produced = history.blocks(lab, lab.hosts[0], 1, history.height(lab, lab.hosts[0]) or 0)
+    outcome = cluster.old.run("halt", "--tags", "halt", *halt.confirmation(lab))
+    assert outcome.code == 0, outcome.errors()
+    refused = cluster.today.run("no-tags")
+    assert refused.code != 0 and "The chain is halted" in refused.text, refused.tail()
+    assert halt.list_running(lab) == []
+    binary = halt.write_new_binary(lab, directory)
+    outcome = cluster.today.run("resume", "--tags", "resume", *halt.confirmation(lab), "-e", f"evnode_program={binary}")
+    assert outcome.code == 0, outcome.errors()
+    assert problems(lab) == []
+    assert halt.list_running(lab, binary) == [host.name for host in lab.hosts]
+    assert history.blocks(lab, lab.hosts[0], 1, len(produced)) == produced
+    assert history.find_double_signing(lab) == []
 
 
 @pytest.mark.extended
