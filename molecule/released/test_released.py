@@ -223,6 +223,15 @@ def test_commands_of_today_run_the_cluster(
         note(f"{cluster.release}, {command.__name__}: {gap:.2f} s longest block interval")
 
 
+def test_a_run_without_the_group_vars_removes_nothing(lab: Settings, cluster: Cluster) -> None:
+    if cluster.release != NEWEST:
+        pytest.skip("not applicable: one release with the proxy and self-repair is enough")
+    outcome = cluster.today.run("no-group-vars", "--skip-tags", "preflight,verify", inventory=lab.inventory)
+    assert (outcome.code, outcome.count("changed")) == (0, 0), outcome.tail()
+    for kept in ("evnode_client_proxy: true #", "evnode_self_repair: true #", "evnode_watch_port: 9310 #"):
+        assert kept in outcome.text, outcome.tail()
+
+
 def test_the_proxy_of_a_follower_still_reaches_the_leader(lab: Settings, cluster: Cluster) -> None:
     if cluster.release not in WITH_PROXY:
         pytest.skip("not applicable: this release has no proxy")
@@ -279,7 +288,7 @@ def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster:
     outcome = cluster.today.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert history.single_problems(lab, produced, cluster=True) == []
-    without_proxy = ("-e", "evnode_client_proxy=false")
+    without_proxy = ("-e", "evnode_client_proxy=false", "-e", "evnode_self_repair=false")
     if cluster.release in WITH_PROXY:
         outcome = cluster.today.run("proxy-off", "--tags", "clients", *without_proxy)
         assert outcome.code == 0, outcome.errors()

@@ -63,6 +63,12 @@ def test_refused_before_anything_is_written(controller, overrides, error):
     assert outcome.code != 0 and outcome.count("changed") == 0 and error in outcome.text, outcome.tail()
 
 
+def test_a_proxy_that_is_wanted_but_absent_degrades_the_cluster(controller):
+    outcome = controller.run("wanted", "--tags", "status", "-e", "evnode_client_proxy=true")
+    assert "The client proxy is not installed" in outcome.text and "Health: degraded" in outcome.text, outcome.tail()
+    assert "Self-repair is not" not in outcome.text and "Port 9310" not in outcome.text, outcome.tail()
+
+
 def freeze(lab, host):
     """Freeze the stand-in's DA-included height. Its node removes the file when it starts at the right DA height."""
     marker = machine.root(host) / lab.layout.home.lstrip("/") / "standin-freeze"

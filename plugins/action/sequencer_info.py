@@ -19,6 +19,7 @@ from ..plugin_utils._preflight.sequencer_problems import checked_profile
 from ..plugin_utils._run.run import Run
 
 _CONFIGURATION = ("config", "config_error", "material", "material_error")
+_HOST_STATE = ("client_path", "installed", "maintenance", "halt", "member_units")
 
 
 class ActionModule(ActionBase):
@@ -56,7 +57,7 @@ class ActionModule(ActionBase):
             reading = Reading(raw, overrides)
             if options["config"]:
                 result.update(_first_configuration(run) or _configuration(answer, reading, options["material"]))
-                result.update({key: answer.get(key) for key in ("client_path", "maintenance", "halt", "member_units")})
+                result.update({key: answer.get(key) for key in _HOST_STATE})
             elif options["material"]:
                 return {**result, "changed": False, "material": reading.material()}
             probed: ProbeResult | None = {} if options["judge"] else None

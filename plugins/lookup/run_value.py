@@ -17,8 +17,8 @@ options:
     description:
       - V(action) is the on-demand action among the tags, or an empty string. V(actions) lists all of them.
       - V(commands) has the commands that messages suggest, in the form in which this run was started.
-      - V(client_parts) lists V(proxy) and V(peers) if they are wanted or installed. V(watch_port) is the port in
-        effect.
+      - V(client_parts) lists V(proxy) and V(peers) if they are wanted or installed. V(watch_port) and V(self_repair)
+        are the settings in effect.
       - V(block_timeout_s) is how long to wait for a new block. V(in_maintenance) lists the members in maintenance.
       - V(rollout_error) is why a rolling restart has stopped, or an empty string.
       - V(has_config_inputs) is whether the run has read everything from which the members' configuration is built.

@@ -128,6 +128,13 @@ options:
     type: bool
     default: false
     version_added: 1.1.0
+  proxy_ports:
+    description:
+      - With O(config), whether a member without a client proxy also returns the ports that one could intercept, in an
+        internal format. This sends an C(OPTIONS) request to the node's application.
+    type: bool
+    default: false
+    version_added: 1.3.0
 """
 
 EXAMPLES = r"""
@@ -206,7 +213,9 @@ import json
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._facts.config import try_read
+from ..module_utils._facts.installed import read_installed_settings
 from ..module_utils._facts.port import find_unresponsive
+from ..module_utils._facts.proxy_ports import list_proxy_ports
 from ..module_utils._facts.status import StatusQuery, wait_for_blocks
 from ..module_utils._node.block_log import block_source
 from ..module_utils._system.errors import HaError
@@ -240,6 +249,7 @@ def main() -> None:
             "grow_timeout": {"type": "float", "default": 60.0},
             "config": {"type": "bool", "default": False},
             "setting_types": {"type": "bool", "default": False},
+            "proxy_ports": {"type": "bool", "default": False},
         },
         required_one_of=[("unit", "rpc_address")],
         required_by={"store_timeout": "unit"},
@@ -273,6 +283,10 @@ def main() -> None:
         module.fail_json(msg=exc.message)
     reads_config = module.params["config"] and query.health and status["mode"] == Mode.RAFT
     config = try_read(unit, setting_types=module.params["setting_types"]) if reads_config else {}
+    if reads_config:
+        config["installed"] = installed = read_installed_settings(unit)
+        if module.params["proxy_ports"] and not installed["client_proxy"] and status["height"] is not None:
+            config["proxy_ports"] = list_proxy_ports(unit, status["p2p_address"])
     module.exit_json(
         changed=False, status=status, earlier=earlier, receipt=receipt, hanging=unresponsive or "", **config
     )

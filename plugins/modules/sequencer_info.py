@@ -199,6 +199,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._facts.client_path import list_installed
 from ..module_utils._facts.config import may_run_binary, try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
+from ..module_utils._facts.installed import read_installed_settings
 from ..module_utils._member.halt import read_halt
 from ..module_utils._member.maintenance import read_maintenance
 from ..module_utils._member.mode import list_member_units
@@ -248,6 +249,7 @@ def main() -> None:
         config = try_read(parameters["unit"], setting_types=runs_help) if parameters["config"] else {}
         if parameters["config"]:
             config["client_path"] = list_installed(parameters["unit"])
+            config["installed"] = read_installed_settings(parameters["unit"])
             config["maintenance"] = read_maintenance(parameters["unit"])
             config["halt"] = read_halt(parameters["unit"])
             config["member_units"] = list_member_units(config_dir)

@@ -101,6 +101,7 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "rollout_error": rollout_error,
     "client_parts": list_parts,
     "watch_port": lambda run: run.settings.get("evnode_watch_port"),
+    "self_repair": lambda run: run.settings.get("evnode_self_repair"),
     "has_config_inputs": has_config_inputs,
     "max_rtt_ms": cluster_rtt_ms,
     "peer_ids": peer_ids,

@@ -56,13 +56,15 @@ _UNUSED = "neither the node's application nor the execution client's JSON-RPC us
 class ProxyPlan(t.NamedTuple):
     """``spec`` is None if there must be no proxy. ``running``: the members whose client ports are open.
 
-    ``relayed``: the intercepted ports that listen on loopback only.
+    ``relayed``: the intercepted ports that listen on loopback only. ``left_out``: further ports that it could take, but
+    does not, because evnode_proxy_ports is unset and the installed proxy lacks them.
     """
 
     spec: ProxySpec | None = None
     running: t.Sequence[str] = ()
     findings: t.Sequence[Finding] = ()
     relayed: t.Sequence[int] = ()
+    left_out: t.Sequence[int] = ()
 
 
 def reserved_ports(run: Run) -> dict[int, str]:
@@ -92,6 +94,7 @@ def plan_proxy(run: Run) -> ProxyPlan:
         return ProxyPlan()
     is_peered = will_be_peered(run)
     ports = _Ports(hosts, set(run.settings.get("evnode_proxy_ports")), reserved_ports(run), is_peered=is_peered)
+    left_out = ports.keep_installed() if run.settings.is_unset("evnode_proxy_ports") else []
     findings = list(ports.check())
     if not ports.usable and not is_blocked(findings):
         return ProxyPlan(findings=findings)
@@ -106,7 +109,8 @@ def plan_proxy(run: Run) -> ProxyPlan:
         "is_peered": are_all_peered(run),
         "relays": {name: host["relay"] for name, host in hosts.items()} if relayed else {},
     }
-    return ProxyPlan(spec, list(ports.listening), [*findings, *check_hosts(hosts, is_peered=is_peered)], relayed)
+    findings += check_hosts(hosts, is_peered=is_peered)
+    return ProxyPlan(spec, list(ports.listening), findings, relayed, left_out)
 
 
 class _Ports:
@@ -134,6 +138,22 @@ class _Ports:
         self._problems = {port: problem for port in sorted(candidates) if (problem := self._find_problem(port))}
         self._unnamed = (candidates & self.loopback) - chosen - self._problems.keys()
         self.usable = candidates - self._problems.keys() - self._unnamed if self.listening or intercepted else set()
+
+    def keep_installed(self) -> list[int]:
+        """Take the ports of the installed proxy instead of the default ones. Return those that this leaves out."""
+        installed = {port for host in self._hosts.values() for port in host["intercepted"]}
+        # A port that has moved to loopback since was never named.
+        named = self._unnamed & {port for host in self._hosts.values() for port in host["relayed"]}
+        self.usable |= named
+        self._unnamed -= named
+        closed = {port for port in installed if self.listening and not self._readings(port)}
+        if closed and not self.usable and not self._is_needless:
+            self._problems |= dict.fromkeys(sorted(closed), _UNUSED)  # refuse, rather than remove the proxy
+        if closed or not installed & self.usable:
+            return []  # clients may have moved to another port
+        left_out = self.usable - installed
+        self.usable -= left_out
+        return sorted(left_out)
 
     def _readings(self, port: int) -> dict[str, ClientPort]:
         return {name: ports[port] for name, ports in self.listening.items() if port in ports}

@@ -38,6 +38,7 @@ from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import value
 from .._run.vault import Verbatim
 from . import availability as _availability
+from .installed import find_installed
 from .seed import choose_seed, refuse_downtime_in_prepare
 
 CHANGING = frozenset({"provision", "secrets", "sync", "config", "clients", "cutover", "finalize"})
@@ -140,6 +141,7 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
         "away": 0,
         "seed": "",
         "seed_from": "",
+        "installed": find_installed(run, stages, hosts, state),
         "execution_rpc": {},
         "secrets": secret_files(profile) if profile else [],
         "secret_root_paths": root_paths(profile) if profile else [],

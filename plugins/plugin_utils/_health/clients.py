@@ -20,6 +20,7 @@ from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports
+from .installed import lacks_proxy
 
 NOT_ROUTED = "clients-not-routed"
 _PROXY, _PEERS = "client-proxy", "execution-peers"
@@ -53,8 +54,13 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     is_unrouted = run.settings.get("evnode_client_proxy") and not all(name in peers for name in members)
     unnamed = list(_check_loopback_ports(run, statuses, members)) if is_unrouted else []
     yield from unnamed
-    if members and is_due and not proxies and not is_peered and not unnamed:
+    if members and is_due and not proxies and not is_peered and not unnamed and not lacks_proxy(run, statuses):
         remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
+        if run.settings.get("evnode_client_proxy"):
+            remedy = (
+                f"No port was found that the client proxy may intercept. For the reason, run {typed_command('clients')}"
+                f", or use a load balancer. See {MANUAL}"
+            )
         yield Finding(NOT_ROUTED, NOTICE, ALL, FOLLOW_THE_LEADER, remedy)
 
 

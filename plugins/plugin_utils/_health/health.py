@@ -28,6 +28,7 @@ from .config import RESTART_PENDING, config_reasons
 from .da import DA_UNREAD, health_reasons
 from .halt import HALTED, find_halt
 from .in_sync import ABANDONED_BLOCK, CRASH_LOOP, DISK_FULL, MEMBER_SILENT, STOPPED
+from .installed import installed_reasons
 from .member import member_problem, other_hosts
 from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
@@ -109,6 +110,7 @@ SOURCES: tuple[Source, ...] = (
     health_reasons,
     config_reasons,
     client_reasons,
+    installed_reasons,
 )
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
 

@@ -23,6 +23,7 @@ from . import table as status_table
 from .clients import describe_client_path
 from .halt import HALTED
 from .health import Health, format_reasons, health, read_hosts
+from .installed import describe_kept_settings
 from .leader_history import describe_leader_changes
 from .monitoring import monitoring_files
 from .next_steps import LISTED_NOTICES, format_next_steps, list_next_steps
@@ -83,7 +84,13 @@ def summarize_run(run: Run) -> RunSummary:
     result: RunSummary = {
         "health": state,
         "resumed": resumed and state["state"] != DOWN,
-        "lines": [*format_reasons(reasons), *_new_peers_note(run, peers), *format_next_steps(steps), summary],
+        "lines": [
+            *format_reasons(reasons),
+            *describe_kept_settings(run),
+            *_new_peers_note(run, peers),
+            *format_next_steps(steps),
+            summary,
+        ],
         "next_steps": steps,
         "producing": state["summary"],
         "members": state["members"],

@@ -85,7 +85,8 @@ class ChainFacts(t.TypedDict):
     ``unread``: the error of each host that could not be read. ``down``: those of them that this run works without,
     because a quorum remains. ``hosts_without_config``: members whose configuration was removed. ``starting``: members
     of an existing cluster whose node has to be started or enabled. ``joining``: hosts that become members. ``seed``:
-    ``follow``, or ``copy`` with ``seed_from`` as the source.
+    ``follow``, or ``copy`` with ``seed_from`` as the source. ``installed``: the values of settings that the inventory
+    leaves unset.
     """
 
     run: str
@@ -113,6 +114,7 @@ class ChainFacts(t.TypedDict):
     away: int
     seed: str
     seed_from: str
+    installed: t.Mapping[str, bool | int]
     execution_rpc: t.Mapping[str, str]
     secrets: t.Sequence[t.Mapping[str, object]]
     secret_root_paths: t.Sequence[str]

@@ -17,6 +17,7 @@ from ...module_utils._types.profile import Profile
 from .._findings.typed_command import typed_command
 from .addresses import found_on_hosts, is_address
 from .chain import ChainFacts
+from .installed import merge_installed
 from .registered import Result
 from .results import HostVariables, TaskResults
 from .settings import Settings
@@ -56,8 +57,18 @@ class Run:
         self._variables, self._task_tags = variables or {}, task_tags
         self._groups = self._variables.get("groups") or {}
         self._hostvars = HostVariables(self._variables.get("hostvars") or {})
-        self.settings = Settings(self._hostvars, self.names, self.sequencer or next(iter(self.names), ""))
+        reference = self.sequencer or next(iter(self.names), "")
+        self.settings = Settings(self._hostvars, self.names, reference, lambda: self._installed)
         self.results = TaskResults(self._hostvars, self.names)
+
+    @functools.cached_property
+    def _installed(self) -> Mapping[str, bool | int]:
+        if "installed" in self.chain:
+            return self.chain["installed"]
+        # The playbook status runs no discovery.
+        configs = self.results.parts(Result.VERIFICATION_HEALTH, "config")
+        clusters = {name: on_disk["cluster"] for name, on_disk in configs.items() if on_disk}
+        return merge_installed(self.results.parts(Result.VERIFICATION_HEALTH, "installed"), clusters)
 
     @property
     def tags(self) -> Tags:

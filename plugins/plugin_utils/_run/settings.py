@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import functools
 import typing as t
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 from ansible.errors import AnsibleError
 
+from .installed import KEPT_SETTINGS
 from .results import HostVariables
 from .specs import (
     MOVED,
@@ -30,17 +31,29 @@ _NEED_WATCH_PORT = ("evnode_client_proxy", "evnode_self_repair")
 
 
 class Settings:
-    """``members``: the names in evnode_members. ``reference``: the member whose settings stand for the whole chain."""
+    """``members``: the names in evnode_members. ``reference``: the member whose settings stand for the whole chain.
 
-    def __init__(self, hostvars: HostVariables, members: Sequence[str], reference: str) -> None:
+    ``installed`` returns the values that the members have of ``KEPT_SETTINGS``.
+    """
+
+    def __init__(
+        self,
+        hostvars: HostVariables,
+        members: Sequence[str],
+        reference: str,
+        installed: Callable[[], Mapping[str, bool | int]] = dict,
+    ) -> None:
+        self._installed = installed
         self._hostvars, self._members, self._reference = hostvars, members, reference
 
     def get(self, name: str, host: str = "") -> t.Any:
-        """Return a setting of a host (the sequencer if none is given), or its default.
+        """Return a setting of a host (the sequencer if none is given), or else its installed value or its default.
 
         The value has the setting's type and consists of plain types. It may contain texts from Ansible Vault, so pass
         it through ``hide`` before it is shown.
         """
+        if name in KEPT_SETTINGS and self.is_unset(name) and (installed := self._installed().get(name)):
+            return installed
         host = host or self._reference
         configured = plain(self.templated(name, host))
         if configured is None and name in self._hostvars.of(host) and specs()[name]["type"] in ("int", "float", "bool"):
@@ -56,6 +69,17 @@ class Settings:
     def is_chosen(self, name: str) -> bool:
         """Return whether the inventory or the command line sets this, also to its default."""
         return name in self._hostvars.of(self._reference)
+
+    def is_unset(self, name: str) -> bool:
+        """Return whether neither the inventory nor the command line sets this for any member."""
+        return not any(name in self._hostvars.of(host) for host in self._members)
+
+    @property
+    def kept(self) -> dict[str, bool | int]:
+        """The installed values that apply, and that the inventory alone would not result in."""
+        inventory = Settings(self._hostvars, self._members, self._reference)
+        installed = self._installed().items()
+        return {name: value for name, value in installed if self.is_unset(name) and value != inventory.get(name)}
 
     @property
     def successor(self) -> str:

@@ -53,7 +53,7 @@ argument_specs:
         description: Whether a member whose DA-included height is frozen restarts its node, and a leader that is frozen
           or cannot publish transfers leadership. Members take turns, and act only while all are in sync. A reth that
           the collection manages also has an abandoned block removed. The setting has no
-          effect with forced inclusion. C(migrate) applies it without a restart.
+          effect with forced inclusion. C(migrate) applies it without a restart. If unset, a cluster keeps its installed value.
         type: bool
         default: false
       evnode_environment:
@@ -156,13 +156,14 @@ argument_specs:
         default: false
       evnode_client_proxy:
         description: Whether every member runs a proxy that sends clients to the leader, and holds their requests while
-          there is none. Clients keep their address and port. The run installs HAProxy for it.
+          there is none. Clients keep their address and port. The run installs HAProxy for it. If unset, a cluster keeps
+          its installed value.
         type: bool
         default: false
       evnode_proxy_ports:
         description: TCP ports that the client proxy intercepts. By default, those on which the node's application, or
           the execution client's JSON-RPC, serves plain HTTP to other hosts. A port that listens on loopback only, behind
-          a front end such as nginx, has to be named here.
+          a front end such as nginx, has to be named here. If unset, an installed proxy keeps its ports.
         type: list
         elements: int
         default: []
@@ -174,7 +175,7 @@ argument_specs:
       evnode_watch_port:
         description: TCP port on which every member serves C(/leader) for load balancers, C(/metrics) for Prometheus and
           C(/in-sync) for the other members. V(0) disables all three, or selects 9310 with C(evnode_client_proxy) or
-          C(evnode_self_repair).
+          C(evnode_self_repair). If unset, a cluster keeps its installed port.
         type: int
         default: 0
       evnode_fail_on_degraded:

@@ -6,4 +6,4 @@
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
     timeout: "{{ evnode_copy_timeout }}"
-  when: evnode_self_repair | bool
+  when: lookup('evnode.sequencer_ha.run_value', 'self_repair')

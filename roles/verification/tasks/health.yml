@@ -8,6 +8,7 @@
     setting_types: "{{ evnode_config_overrides | default({}, true) | length > 0 }}"
     details: "{{ 'status' in evnode_run_tags }}"
     protections: true
+    proxy_ports: "{{ evnode_client_proxy | bool }}" # a proxy that is only kept exists already
     da: true
     newest: 1
     compare: 20 # beyond what the watch service has compared

@@ -33,3 +33,11 @@ def test_a_failed_upgrade_reaches_no_other_member(tmp_path: Path) -> None:
     upgrades = [role("node_config", "services_upgrade", node_config_member=name) for name in hosts]
     run = run_with_stubs(tmp_path, upgrades, hosts, {"member": {"failed": True}}, code=2)
     assert [call.host for call in run.calls] == ["node-1"]
+
+
+def test_installed_settings_win_over_the_defaults_of_the_role(tmp_path: Path) -> None:
+    chain = {"run": "r", "installed": {"evnode_self_repair": True, "evnode_watch_port": 9320}}
+    tasks = [role("lock", "backup"), role("node_config", "services")]
+    run = run_with_stubs(tmp_path, tasks, {"node-1": {"discovery_chain": chain}}, {"member": {}, "run_lock": {}})
+    suspended, installed = (call.arguments for call in run.calls)
+    assert (suspended["state"], int(installed["watch_port"])) == ("backup", 9320)

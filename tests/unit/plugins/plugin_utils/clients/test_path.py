@@ -79,6 +79,25 @@ def test_a_loopback_port_is_intercepted_only_if_the_inventory_names_it():
     assert plan_proxy(stopped).relayed == [8545]
 
 
+@pytest.mark.parametrize(
+    ("served", "relayed", "settings", "expected"),
+    [
+        pytest.param([OPEN, {"port": 8546}], [], {}, [8545], id="chosen"),
+        pytest.param([OPEN, {"port": 8546}], [], {"evnode_proxy_ports": []}, [8545, 8546], id="reset"),
+        pytest.param([LOCAL], [8545], {}, [8545], id="loopback"),
+        pytest.param(None, [8545], {}, [8545], id="stopped"),
+        pytest.param([{"port": 8547}], [], {}, [8547], id="moved"),
+    ],
+)
+def test_unset_ports_stay_as_installed_also_with_a_new_host(served, relayed, settings, expected):
+    run = with_proxy({"ports": served, "intercepted": [8545], "relayed": relayed}, {"ports": served}, **settings)
+    assert (plan_proxy(run).spec["ports"], plan_proxy(run).relayed, results(run)) == (expected, relayed, [])
+
+
+def test_an_application_without_an_open_port_does_not_lose_its_proxy():
+    assert results(with_proxy({"ports": [], "intercepted": [8545]})) == [("proxy-port-refused", "block")]
+
+
 @pytest.mark.parametrize("named", [[], [8545]])
 def test_peered_clients_need_no_proxy_for_a_loopback_port(named):
     host = {"proxy": {"ports": [LOCAL]}, "peer": {"is_managed": True, "enode": "enode://id"}}

@@ -1,0 +1,42 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The settings are read back from the units that this and earlier releases write."""
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.installed import read_installed_settings
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import da_monitor_service, watch_service
+
+
+@pytest.fixture
+def read(host, monkeypatch):
+    monkeypatch.setattr(client_proxy, "PROXY_DIR", str(host.directory))
+    return lambda: read_installed_settings("chain", str(host.directory))
+
+
+@pytest.mark.parametrize(("self_repair", "port"), [(False, 0), (False, 9310), (True, 9320)])
+def test_current_units(host, read, monkeypatch, self_repair, port):
+    monkeypatch.setattr(watch_service, "wait_for_http", lambda *_arguments: None)
+    monkeypatch.setattr(da_monitor_service, "list_start_files", lambda _member: {"home": ("/it's 100% $é", 4)})
+    host.member = host.member._replace(self_repair=self_repair, watch_port=port)
+    host.install()
+    assert read() == {"client_proxy": False, "self_repair": self_repair, "watch_port": port}
+
+
+def test_units_of_earlier_releases(host, read):
+    start = "[Service]\nExecStart=/usr/bin/python3 -I /usr/local/lib/service.pyz"
+    host.path("watch").write_text(start + """ '{"listen": "10.0.0.1", "port": 9400}'\n""")
+    host.path("da").write_text(f"{start} chain\n")
+    (host.directory / "chain").mkdir()
+    (host.directory / "chain" / "proxy.json").touch()
+    assert read() == {"client_proxy": True, "self_repair": False, "watch_port": 9400}
+
+
+@pytest.mark.parametrize("damaged", [b"", b"\xff", b"[Service]\nExecStart=/bin/sleep 5"])
+def test_a_damaged_unit_has_no_setting_and_a_masked_one_cannot_get_any(host, read, damaged):
+    host.path("watch").write_bytes(damaged)
+    host.path("da").symlink_to("/dev/null")
+    assert read() == {"client_proxy": False, "self_repair": None, "watch_port": 0}
