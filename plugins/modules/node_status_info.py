@@ -84,6 +84,11 @@ options:
     type: bool
     default: false
     version_added: 1.1.0
+  reach:
+    description: Whether to test the other members' ports, and this member's proxy and application, as O(health) does.
+    type: bool
+    default: false
+    version_added: 1.3.0
   details:
     description: With O(health), whether to also read the version of the running binary.
     type: bool
@@ -241,6 +246,7 @@ def main() -> None:
             "block_source": {"type": "bool", "default": False},
             "da": {"type": "bool", "default": False},
             "health": {"type": "bool", "default": False},
+            "reach": {"type": "bool", "default": False},
             "details": {"type": "bool", "default": False},
             "overrides": {"type": "dict", "default": {}},
             "endpoints": {"type": "list", "elements": "dict", "default": []},
@@ -270,6 +276,7 @@ def main() -> None:
             protections=module.params["protections"],
             da=module.params["da"],
             health=module.params["health"],
+            reach=module.params["reach"],
             details=module.params["details"],
             store_timeout=module.params["store_timeout"],
             overrides=module.params["overrides"],

@@ -9,11 +9,15 @@ from __future__ import annotations
 from .._member import proxy_key
 from .._member.client_proxy import (
     BACKEND,
+    ERROR_HEADER,
     HEALTH_PATH,
     KEY_HEADER,
+    NO_ANSWER,
     NO_LEADER,
+    PROBE_AGENT,
     READY,
     Proxy,
+    outage_route,
     proxy_directory,
     stats_socket_path,
 )
@@ -42,6 +46,13 @@ _DELAY_DETOURS = [
     "    # While two proxies disagree about the leader, each further hop first waits for one retry.",
     f"    use-server hold if {{ req.hdr_cnt({_HOP_HEADER}) gt 2 }}",
 ]
+_MARK_OWN_RESPONSES = [
+    "    # The probe counts any status from the application as an answer, but none from a proxy.",
+    f"    http-request set-var(txn.unanswered) bool(true) if {{ req.hdr(user-agent) -m str {PROBE_AGENT} }}",
+    "    http-response unset-var(txn.unanswered)",
+    f"    http-after-response set-header {ERROR_HEADER} 1 if {{ var(txn.unanswered) -m found }}",
+]
+_OUTAGE, _FIRST_OUTAGE_ID = "outage", 1000
 
 
 def config_path(unit: str) -> TrustedPath:
@@ -69,6 +80,7 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
         if proxy.has_execution_client:
             sections.append(_render_relayed(unit, proxy, _WEBSOCKETS))
         sections += [_render_relay(proxy), *(_render_loopback(proxy, port) for port in proxy.loopback_ports)]
+    sections += [_render_outage(proxy, port) for port in proxy.ports]
     sections.append(_render_stats(unit))  # last, because the state file has the numbers of the backends
     return "\n".join([MARK, *("\n".join([*lines, ""]) for lines in sections)])
 
@@ -162,6 +174,12 @@ def _render_clients(proxy: Proxy) -> list[str]:
         ),
         f"    tcp-request connection set-dst-port int({min(proxy.ports)})"
         f" if {{ so_name -m beg {OWN}- }} !{{ dst_port {ports} }}",
+        *_MARK_OWN_RESPONSES,
+        *(
+            f"    http-request return status 503 string '{NO_ANSWER}' {health} is_ready {{ dst_port {port} }}"
+            f" {{ {_is_up(f'{_OUTAGE}-{port}', proxy.address)} }}"
+            for port in proxy.ports
+        ),
         f"    http-request return status 200 string '{READY}' {health} is_ready",
         f"    http-request return status 503 string '{NO_LEADER}' {health}",
         "    # Two proxies that disagree about the leader would pass a request back and forth.",
@@ -270,6 +288,7 @@ def _render_relay(proxy: Proxy) -> list[str]:
         f"frontend {RELAY}",
         *_bind(proxy, is_relay=True),
         f"    tcp-request connection reject unless {{ src {' '.join(proxy.members.values())} }}",
+        *_MARK_OWN_RESPONSES,
         f"    http-request deny unless {{ req.hdr({KEY_HEADER}),sha2(256),hex -i -m str {digests} }}",
         f"    http-request del-header {KEY_HEADER}",
         f"    http-request return status 200 if {{ path {HEALTH_PATH} }}",
@@ -290,6 +309,18 @@ def _render_loopback(proxy: Proxy, port: int) -> list[str]:
     ]
 
 
+def _render_outage(proxy: Proxy, port: int) -> list[str]:
+    return [
+        "# It gets no requests. UP means that clients get no answer, so a silent watch service reports nothing.",
+        f"backend {_OUTAGE}-{port}",
+        f"    id {_FIRST_OUTAGE_ID + port}",
+        f"    option httpchk GET {outage_route(port)}",
+        f"    server {proxy.address} {bracket_host(proxy.address)}:+0 check port {proxy.watch_port}"
+        " inter 1s rise 1 fall 1",
+        _HOLD,
+    ]
+
+
 def _render_stats(unit: str) -> list[str]:
     return [
         "# Not HAProxy's CLI: even at its lowest level, that prints and changes maps and ACLs.",
@@ -304,9 +335,16 @@ def _render_stats(unit: str) -> list[str]:
 
 def render_server_state(proxy: Proxy) -> str:
     """Return a state file, in the format of ``show servers state``, in which every member is down."""
+    backends = [
+        *(
+            (number, name, list(proxy.members.values()))
+            for number, name in enumerate((BACKEND, _WEBSOCKETS, _LAST_LEADER), 3)
+        ),
+        *((_FIRST_OUTAGE_ID + port, f"{_OUTAGE}-{port}", [proxy.address]) for port in proxy.ports),
+    ]
     lines = [
         f"{backend_id} {backend} {number} {address} {address} 0 0 1 1 0 1 0 0 6 0 0 0 - 0 -"
-        for backend_id, backend in enumerate((BACKEND, _WEBSOCKETS, _LAST_LEADER), 3)
-        for number, address in enumerate(proxy.members.values(), 1)
+        for backend_id, backend, addresses in backends
+        for number, address in enumerate(addresses, 1)
     ]
     return "\n".join(["1", *lines, ""])

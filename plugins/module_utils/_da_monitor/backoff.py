@@ -21,10 +21,14 @@ _MAX_DOUBLINGS = 10
 
 
 class Backoff(t.NamedTuple):
-    """``attempts``: the repairs in a row. ``at``: the start of the last one, on the monotonic clock."""
+    """``attempts``: the repairs in a row. ``at``: the start of the last one, on the monotonic clock.
+
+    ``transfer_term``: the term of the leader to which the last one has handed clients that got no answer.
+    """
 
     attempts: int = 0
     at: float = -math.inf
+    transfer_term: int | None = None
 
     @property
     def allowed_at(self) -> float:

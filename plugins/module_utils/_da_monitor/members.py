@@ -11,10 +11,14 @@ import typing as t
 from collections.abc import Mapping
 from concurrent.futures import ThreadPoolExecutor
 
+from .._member.service_probe import OUTAGE_S
+from .._member.successor_rule import ClosedPort, SuccessorRule
 from .._node.http_client import HttpError, request
 from .._node.lag import max_lag
+from .._node.quorum import quorum
 from .._system.host_port import join_address
 from .config import RepairConfig
+from .request import UNSERVED
 
 Metrics = Mapping[str, int]
 """A member's metrics with whole numbers, by their names without the prefix. Empty if it has not responded."""
@@ -22,6 +26,10 @@ Metrics = Mapping[str, int]
 _TIMEOUT_S = 3.0
 _MAX_BYTES = 1 << 16
 _SAMPLE = re.compile(r"^evnode_ha_(\w+)(?:\{.*\})? (\d{1,20})$", re.MULTILINE)
+_CLOSED_PORT = re.compile(
+    r'^evnode_ha_port_reachable\{.*peer="(.*)",port="(\d{1,5})",purpose="(\w+)"\} 0$', re.MULTILINE
+)
+_UNANSWERED = "clients_unanswered_seconds"
 _ENTRIES_PER_BLOCK = 3
 _REQUIRED = ("height", "raft_index", "raft_term", "leader")
 
@@ -30,6 +38,7 @@ class ClusterView(t.NamedTuple):
     """The metrics of each member, by name."""
 
     members: Mapping[str, Metrics]
+    closed: t.Sequence[ClosedPort] = ()
 
     @property
     def height(self) -> int:
@@ -39,7 +48,34 @@ class ClusterView(t.NamedTuple):
     def term(self) -> int:
         return self._highest("raft_term")
 
-    def find_reason_to_wait(self, config: RepairConfig) -> str | None:
+    @property
+    def unserved_s(self) -> int:
+        """For how long the leader's clients, or those of all followers, have got no answer."""
+        leaders = [metrics.get(_UNANSWERED, 0) for metrics in self.members.values() if metrics.get("leader")]
+        followers = [metrics.get(_UNANSWERED, 0) for metrics in self.members.values() if not metrics.get("leader")]
+        return max([*leaders, min(followers, default=0)])
+
+    def may_stop(self, config: RepairConfig, cause: str | None) -> bool:
+        """Return whether it is this member's turn.
+
+        Clients cannot wait for one, and a lazy chain without clients has hardly any blocks. So all turns end halfway
+        to the leader's transfer, which leaves the last stop as much time to become visible as a whole turn.
+        """
+        if cause != UNSERVED:
+            return self.unserved_s < OUTAGE_S / 2 and config.turns.may_stop(self.height)
+        # A member of an earlier release keeps taking its turns.
+        return self.unserved_s >= OUTAGE_S and all(_UNANSWERED in metrics for metrics in self.members.values())
+
+    def find_successor_problem(self, leader: str, name: str, cause: str | None) -> str | None:
+        """Return why a member must not take over, provided that all are in sync."""
+        unserving = [each for each, metrics in self.members.items() if metrics.get("can_serve_clients") == 0]
+        reasons = dict.fromkeys(unserving, "its proxy or its application does not answer")
+        rule = SuccessorRule(leader, list(self.members), quorum(len(self.members)), self.closed, reasons)
+        if cause == UNSERVED and (closed := rule.list_closed_at(name)):
+            return str(closed[0])
+        return rule.find_problem(name)
+
+    def find_reason_to_wait(self, config: RepairConfig, cause: str | None = None) -> str | None:
         """Return why no member may stop now, None if all are in sync with one leader."""
         lag = max_lag(config.profile["block_time_s"])
         for name, metrics in self.members.items():
@@ -47,7 +83,9 @@ class ClusterView(t.NamedTuple):
                 return f"the watch service of {name} does not respond on port {config.watch_port}"
             if metrics.get("maintenance"):
                 return f"{name} is in maintenance, or the chain is being halted"
-            if not all(key in metrics for key in _REQUIRED) or metrics.get("client_up") == 0:
+            # The leader's silent execution client can be the very problem.
+            is_client_down = metrics.get("client_up") == 0 and (name, cause) != (config.name, UNSERVED)
+            if not all(key in metrics for key in _REQUIRED) or is_client_down:
                 return f"{name} is down"
             height = min(metrics["height"], metrics.get("client_height", metrics["height"]))
             missing_entries = self._highest("raft_index") - metrics["raft_index"]
@@ -65,13 +103,23 @@ class ClusterView(t.NamedTuple):
 
 
 def read_cluster(config: RepairConfig) -> ClusterView:
-    def read(member: Mapping[str, str]) -> Metrics:
+    def read(member: Mapping[str, str]) -> str:
         url = f"http://{join_address(member['address'], config.watch_port)}/metrics"
         try:
-            text = request(url, timeout=_TIMEOUT_S, max_bytes=_MAX_BYTES).body.decode("utf-8", "replace")
+            return request(url, timeout=_TIMEOUT_S, max_bytes=_MAX_BYTES).body.decode("utf-8", "replace")
         except HttpError:
-            return {}
-        return {name: int(value) for name, value in _SAMPLE.findall(text)}
+            return ""
 
     with ThreadPoolExecutor(len(config.members)) as pool:
-        return ClusterView(dict(zip((member["name"] for member in config.members), pool.map(read, config.members))))
+        return parse_cluster(dict(zip((member["name"] for member in config.members), pool.map(read, config.members))))
+
+
+def parse_cluster(texts: Mapping[str, str]) -> ClusterView:
+    return ClusterView(
+        {name: {key: int(value) for key, value in _SAMPLE.findall(text)} for name, text in texts.items()},
+        [
+            ClosedPort(name, peer, int(port), purpose)
+            for name, text in texts.items()
+            for peer, port, purpose in _CLOSED_PORT.findall(text)
+        ],
+    )

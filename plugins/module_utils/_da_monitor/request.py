@@ -19,7 +19,8 @@ from .._system.wait import SYSTEM_CLOCK
 FROZEN = "its DA-included height is frozen"
 NOT_PUBLISHING = "it cannot publish to the DA layer"
 CLIENT_AHEAD = "its node does not sync, and its execution client may have an abandoned block"
-CAUSES = (FROZEN, NOT_PUBLISHING, CLIENT_AHEAD)
+UNSERVED = "clients get no answer while it leads"
+CAUSES = (FROZEN, NOT_PUBLISHING, CLIENT_AHEAD, UNSERVED)
 _MAX_BYTES = 1024
 
 

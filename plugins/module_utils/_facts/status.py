@@ -34,11 +34,11 @@ from .._node.rpc import NodeClient, RpcError
 from .._system import journal
 from .._system.errors import HaError
 from .._system.files import read_link
-from .._system.host_port import join_address
+from .._system.host_port import host_of, join_address
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import listening_sockets_of
+from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.systemd import STOPPED_STATES, active_state, read_main_pid, show
 from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
@@ -49,6 +49,7 @@ from .client_path import read_client_path
 from .da import read_da_status
 from .discovery import start_arguments
 from .raft_reference import read_peers, wait_for_reference
+from .reach import list_all_ports, read_reach
 from .service_versions import read_service_versions
 from .wrapper import node_process
 
@@ -92,6 +93,8 @@ class StatusQuery(t.NamedTuple):
     """Whether to read the node's DA heights, and to probe the DA node of a cluster member."""
     health: bool = False
     """Whether to read the unit's configuration too, as ``raw``. It has secrets, so the action plugin removes it."""
+    reach: bool = False
+    """Whether to test the other members' ports and this member's application, as ``health`` does."""
     details: bool = False
     """Whether to read what only the status table shows, and what takes too long for the end of every run."""
     store_timeout: float | None = None
@@ -224,6 +227,14 @@ def collect(
         reading.read("raft_index", lambda: query_member(raft_address).last_index)
     if query.health and is_full:
         reading.read("clients", lambda: read_client_path(unit, _find_execution_url(query, runner), runner))
+    if (query.health or query.reach) and is_full:
+        is_member = status["mode"] == Mode.RAFT
+        if is_member and raft_address:
+            status["member_address"] = host_of(raft_address)
+            reading.read("listening_ports", lambda: sorted(listening_sockets()))
+        reading.read(
+            "reach", lambda: read_reach(unit, list_all_ports(unit) if is_member else [], asks_leader=query.health)
+        )
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if query.da and is_full and status["height"] is not None:
         reading.read(

@@ -16,6 +16,7 @@ import typing as t
 
 from .._member import fence
 from .._member.drain import close_client_ports, wait_for_step_down
+from .._member.drain_mark import set_drained
 from .._member.incomplete_copy import list_directories
 from .._member.mode import missing_files
 from .._member.seal import newest_block, sealed_state
@@ -633,6 +634,7 @@ class Machine:
         if self.settings.intake_ports:
             try:
                 open_intake(self.settings.table, run=self.run)
+                set_drained(self.settings.unit, is_on=False)
                 self.marks["intake_opened"] = boot_clock()
             except HaError as exc:
                 # Do not fail the handover: the run's next step opens the ports, or fails with the reason.

@@ -21,9 +21,11 @@ if t.TYPE_CHECKING:
 
 PROXY_DIR, RUN_DIR = TrustedPath("/etc/evnode-proxy"), TrustedPath("/run")
 HEALTH_PATH = "/evnode-proxy-health"
-READY, NO_LEADER = "proxy ready", "proxy has no leader"
+READY, NO_LEADER, NO_ANSWER = "proxy ready", "proxy has no leader", "proxy gets no answer from the leader"
 """The responses at HEALTH_PATH."""
 KEY_HEADER = "X-Evnode-Proxy-Key"
+PROBE_AGENT, ERROR_HEADER = "evnode-probe", "X-Evnode-Proxy-Error"
+"""If a proxy itself responds to a request with this user agent, it sets that header."""
 BACKEND = "leader"
 
 
@@ -97,6 +99,11 @@ def includes_old_key(relays: t.Mapping[str, Relay]) -> bool:
 def is_key_replacement_due(spec: ProxySpec) -> bool:
     """A member that is being removed is not read. It would refuse the new keys, and it may be the leader."""
     return includes_old_key(spec["relays"]) and spec["members"].keys() <= spec["relays"].keys()
+
+
+def outage_route(port: int) -> str:
+    """Return the route of the watch service that exists only while the clients of this port get no answer."""
+    return f"/unanswered/{port}"
 
 
 def proxy_directory(unit: str) -> TrustedPath:

@@ -24,6 +24,7 @@ from .._system.socket_priority import LOCAL_SERVICE
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .client_peers import read_peers
 from .client_proxy import Proxy, read_proxy
+from .drain_mark import set_drained
 
 MAX_HANDOVER_INTERVAL_S = 5.0
 """By default a handover drains no chain with longer gaps between blocks: it keeps all members closed for several."""
@@ -100,6 +101,7 @@ def close_client_ports(
         proxy_uid=proxy.uid if proxy.loopback_ports else None,
         run=run,
     )
+    set_drained(unit, is_on=True)
     close(only_new=True)
     wait_until(lambda: _is_idle(proxy), bool, timeout=_IN_FLIGHT_TIMEOUT_S, interval=0.05, clock=clock)
     close()
@@ -181,6 +183,7 @@ def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run
 
 def end_drain(unit: str, run: Runner = _run) -> None:
     open_intake(intake_table(unit), run=run)
+    set_drained(unit, is_on=False)
     systemd.stop(f"{_reopen_timer(unit)}.timer", run=run)
 
 

@@ -10,6 +10,7 @@ import json
 import os
 import typing as t
 
+from .._facts.reach import read_p2p_port
 from .._member.client_proxy import read_proxy
 from .._member.mode import link_path
 from .._member.raft_record import state_directory
@@ -75,6 +76,9 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
     }
     if is_passive:
         config.update(cluster=None, raft_logs=None)
+    else:
+        config["others"] = {other["name"]: other["raft_address"] for other in member.others}
+        config["p2p_port"] = read_p2p_port(member.unit, member.config_dir)
     if not _is_sequencer_host(member):
         config["is_sequencer_host"] = False
     if (proxy := read_proxy(member.unit)) and proxy.watch_port != member.watch_port:

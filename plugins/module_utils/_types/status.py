@@ -11,6 +11,7 @@ import typing as t
 from .clients import ClientPathStatus
 from .da import DaStatus
 from .profile import Namespaces, Profile
+from .reach import Reach
 from .strays import Stray
 
 NODE_BINARY, CLIENT_BINARY, CHAIN_FILE = "node_binary", "client_binary", "chain_file"
@@ -134,6 +135,9 @@ class Status(_StatusRequired, total=False):
 
     profile: Profile | None
     clients: ClientPathStatus
+    reach: Reach
+    member_address: str
+    listening_ports: t.Sequence[int]
     maintenance: Maintenance
     halt: Halt | None
     last_error: str | None

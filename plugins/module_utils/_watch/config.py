@@ -34,6 +34,9 @@ class WatchConfig(t.NamedTuple):
     """A second HTTP port, until the client proxies have stopped using it."""
     waits_for_block: bool = False
     """Whether a new leader's first block comes so soon that clients can wait for it."""
+    others: t.Mapping[str, str] = {}
+    """The Raft addresses of the other members, by name."""
+    p2p_port: int | None = None
 
     @property
     def unit(self) -> str:

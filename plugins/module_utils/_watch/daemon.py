@@ -2,11 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The watch service's main loop: failover, orphaned block detection, the record of Raft indexes, and HTTP."""
+"""The watch service's main loop: failover, orphaned block detection, the record of Raft indexes, probes and HTTP."""
 
 from __future__ import annotations
 
 import asyncio
+import concurrent.futures
 import json
 import logging
 import os
@@ -21,7 +22,7 @@ from .._node.execution import ExecutionClient
 from .._node.rpc import NodeClient
 from .._system.daemon import Watchdog, start_logging
 from .._system.trusted_path import TrustedPath, from_unit
-from . import fast_failover, gone_peers, stalled_leader
+from . import client_probe, fast_failover, gone_peers, reach_probe, stalled_leader
 from .config import WatchConfig
 from .http_server import HttpServer
 from .leader import TERM_POLL_INTERVAL_S, TermLog, has_early_clients
@@ -51,16 +52,21 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     watchdog = Watchdog(_HANG_TIMEOUT_S)
 
     async def poll_forever(name: str, poll: t.Callable[[], None], interval_s: float) -> None:
+        thread = concurrent.futures.ThreadPoolExecutor(1)  # a duty that waits must not delay a failover
         while True:
-            await asyncio.get_running_loop().run_in_executor(None, watchdog.run_once, name, poll)
+            await asyncio.get_running_loop().run_in_executor(thread, watchdog.run_once, name, poll)
             await asyncio.sleep(interval_s)
 
     # Before the port is opened: the installer has a better error for a port that is in use than systemctl.
     watchdog.start()
     history = HistoryRecord(NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S), state_directory)
     tasks: list[t.Awaitable[None]] = []
+    clients, reach = client_probe.ClientProbe(config.unit), reach_probe.ReachProbe(config)
+    if config.port:
+        tasks.append(poll_forever("client probe", clients.poll, client_probe.POLL_INTERVAL_S))
+        tasks.append(poll_forever("port probe", reach.poll, reach_probe.POLL_INTERVAL_S))
     for port in filter(None, (config.port, config.previous_port)):
-        server = await HttpServer(config._replace(port=port), history, watchdog.errors).start()
+        server = await HttpServer(config._replace(port=port), history, watchdog.errors, clients, reach).start()
         tasks.append(server.serve_forever())
     tasks.append(poll_forever("orphaned block check", _log_new_errors(history.update), _RECORD_INTERVAL_S))
     if config.cluster:

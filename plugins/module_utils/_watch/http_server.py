@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Serve ``/leader`` for load balancers, ``/metrics`` for Prometheus, and ``/in-sync`` for the other members.
+"""Serve ``/leader`` for load balancers, ``/metrics`` for Prometheus, and the routes that the members use.
 
 A follower accepts transactions but includes none until it leads, so clients must be routed to the leader.
 """
@@ -16,16 +16,21 @@ import math
 import resource
 import typing as t
 
+from .._member.client_proxy import outage_route
+from .._member.drain_mark import is_drained
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
 from .._member.history import HistoryRecord
+from .._member.service_probe import OUTAGE_S
 from .._member.successor import IN_SYNC_ROUTE
 from .._node.lag import max_lag
 from .._node.rpc import NodeClient
 from .._system.duties import DutyErrors
 from .._system.errors import HaError
+from .client_probe import DRAINED_ROUTE, ClientProbe
 from .config import WatchConfig
 from .leader import LeaderRoute
 from .metrics import render_metrics
+from .reach_probe import ReachProbe
 
 _REQUEST_TIMEOUT_S = 5.0
 _RPC_TIMEOUT_S = 0.3  # the other members wait for 0.5 s
@@ -43,14 +48,20 @@ class HttpServer:
     """
 
     def __init__(
-        self, config: WatchConfig, record: HistoryRecord | None = None, errors: DutyErrors | None = None
+        self,
+        config: WatchConfig,
+        record: HistoryRecord | None = None,
+        errors: DutyErrors | None = None,
+        clients: ClientProbe | None = None,
+        reach: ReachProbe | None = None,
     ) -> None:
-        self._errors = errors or DutyErrors()
+        self._errors, self._clients = errors or DutyErrors(), clients or ClientProbe(config.unit)
         self._config, leader = config, LeaderRoute(config)
         self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
             "/leader": lambda: (200, "leader\n") if leader.accepts_clients() else (503, "not the leader\n"),
             IN_SYNC_ROUTE: lambda: _render_in_sync(config),
-            "/metrics": lambda: (200, render_metrics(config, record.history if record else None)),
+            DRAINED_ROUTE: lambda: (200, "drained\n") if is_drained(config.unit) else (503, "not drained\n"),
+            "/metrics": lambda: (200, render_metrics(config, record.history if record else None, self._clients, reach)),
         }
         self._max_connections = min(_MAX_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2)
         self._connections: dict[asyncio.StreamWriter, str] = {}
@@ -90,9 +101,12 @@ class HttpServer:
         head = await reader.readuntil(b"\r\n\r\n")
         method, _space, rest = head.partition(b"\r\n")[0].decode("latin-1").partition(" ")
         path = rest.partition(" ")[0]
-        status, text = (
-            await self._get_response(path) if path in self._routes else (404, "ask for /leader or /metrics\n")
-        )
+        if path in self._routes:
+            status, text = await self._get_response(path)
+        elif path in self._list_outage_routes():
+            status, text = 200, "no answer\n"
+        else:
+            status, text = 404, "ask for /leader or /metrics\n"
         body = text.encode()
         lines = [
             f"HTTP/1.0 {status} {http.HTTPStatus(status).phrase}",
@@ -102,6 +116,11 @@ class HttpServer:
         ]
         writer.write("\r\n".join([*lines, "", ""]).encode() + (b"" if method == "HEAD" else body))
         await writer.drain()
+
+    def _list_outage_routes(self) -> list[str]:
+        return [
+            outage_route(port) for port, seconds in self._clients.read_unanswered_s().items() if seconds >= OUTAGE_S
+        ]
 
     async def _get_response(self, path: str) -> tuple[int, str]:
         """Return a response that is at most ``_CACHE_S`` old. Concurrent requests share one."""

@@ -38,7 +38,7 @@ def read_role(config: WatchConfig) -> Mode | None:
 
 
 def _ask_role(config: WatchConfig, timeout: float) -> Mode | None:
-    mode, node = _read_mode(config), NodeClient(config.rpc_address, timeout=timeout)
+    mode, node = read_mode(config), NodeClient(config.rpc_address, timeout=timeout)
     # A node without Raft logs a panic for each request for its role. A member may have lost its mode link.
     if mode == Mode.RAFT or (not mode and config.raft_logs and _serves_raft(config)):
         return Mode.RAFT if (node.raft_node() or {}).get("is_leader") else None
@@ -48,7 +48,7 @@ def _ask_role(config: WatchConfig, timeout: float) -> Mode | None:
     return None
 
 
-def _read_mode(config: WatchConfig) -> str:
+def read_mode(config: WatchConfig) -> str:
     return os.path.basename(read_link(config.switch) or "")
 
 
@@ -89,7 +89,7 @@ class LeaderRoute:
         return self._confirmed is not None
 
     def _confirm(self, previous: _Confirmation | None) -> _Confirmation | None:
-        mode = _read_mode(self._config)
+        mode = read_mode(self._config)
         if previous and previous.mode != mode:
             previous = None
         # Raft first, so that a frozen leader loses its clients after the shorter timeout.

@@ -12,9 +12,11 @@ import os
 import typing as t
 
 from .._da_monitor import access as da_monitor
+from .._da_monitor.backoff import read_backoff
 from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
 from .._member.maintenance import is_kept_stopped
 from .._member.proxy_probe import is_serving
+from .._member.service_probe import SLOW_S
 from .._node.da_progress import included_height, submitted_height
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member
@@ -28,7 +30,9 @@ from .node_memory import read_node_memory
 
 if t.TYPE_CHECKING:
     from .._member.history import History
+    from .client_probe import ClientProbe
     from .config import WatchConfig
+    from .reach_probe import ReachProbe
 
 _RPC_TIMEOUT_S = 1.0
 _TOTAL_TIMEOUT_S = 3.0  # Prometheus times out after 5 s
@@ -54,7 +58,11 @@ HELP = {
     "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
     "maintenance": "1 if this member is stopped for maintenance, or by a halt of the chain.",
-    "proxy_serving": "1 if this member's client proxy can deliver a request to the leader.",
+    "proxy_serving": "1 if requests through this member's client proxy get an answer from the leader's application.",
+    "clients_unanswered_seconds": "For how long such requests have got no answer, not counting planned holds.",
+    "can_serve_clients": "1 if this member's own proxy and application answer, as they must if it leads.",
+    "client_transfer_term": "With self-repair: the term in which another member took over this one's failing clients.",
+    "port_reachable": "0 if this member's last two connections to this port of another member have failed.",
     "client_up": "1 if the execution client responds.",
     "client_height": "Height of the execution client's latest block.",
     "fork_height": "Latest height at which this member's block is not the parent of the next block, 0 if none.",
@@ -67,7 +75,12 @@ HELP = {
 }
 
 
-def render_metrics(config: WatchConfig, history: History | None = None) -> str:
+def render_metrics(
+    config: WatchConfig,
+    history: History | None = None,
+    clients: ClientProbe | None = None,
+    reach: ReachProbe | None = None,
+) -> str:
     """Return the member's metrics in Prometheus' text format, without those that could not be read.
 
     ``history``: the result of the orphaned block detection.
@@ -117,8 +130,17 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
         return {"guard_raft_log_readable": int(status.raft_log_error is None) if status else None}
 
     def proxy() -> dict[str, t.Any]:
-        serving = is_serving(config.unit)
-        return {"proxy_serving": None if serving is None else int(serving)}
+        unanswered_s = max(clients.read_unanswered_s().values(), default=None) if clients else None
+        serving = (unanswered_s or 0) < SLOW_S and is_serving(config.unit)
+        found = {
+            "proxy_serving": serving,
+            "clients_unanswered_seconds": unanswered_s,
+            "can_serve_clients": reach.can_serve if reach else None,
+        }
+        return {name: int(value) for name, value in found.items() if value is not None}
+
+    def repair() -> dict[str, t.Any]:
+        return {"client_transfer_term": read_backoff(config.unit).transfer_term}
 
     def client() -> dict[str, t.Any]:
         newest = ExecutionClient(str(config.execution_rpc), timeout=_RPC_TIMEOUT_S).block(None)
@@ -133,7 +155,7 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     def role() -> dict[str, t.Any]:
         return {"leader": int(read_role(config) is not None)}
 
-    parts = [role, node, da, da_access, memory, raft, guard, guard_raft_log, proxy]
+    parts = [role, node, da, da_access, memory, raft, guard, guard_raft_log, proxy, repair]
     if config.execution_rpc:
         values["client_up"] = 0
         parts.append(client)
@@ -146,6 +168,9 @@ def render_metrics(config: WatchConfig, history: History | None = None) -> str:
     series["service_info"] = {
         f'service="{kind}",version="{_escape_label(text)}"': 1 for kind, text in _read_versions(config).items()
     }
+    for (peer, target), is_open in reach.reachable.items() if reach else ():
+        port_labels = f'peer="{_escape_label(peer)}",port="{target.port}",purpose="{target.purpose}"'
+        series.setdefault("port_reachable", {})[port_labels] = int(is_open)
     for kind in DAEMONS:
         with contextlib.suppress(*_READ_ERRORS):
             if (failed := read_failed_duties(kind, config.unit)) is not None:

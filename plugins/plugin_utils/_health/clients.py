@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 from collections.abc import Iterator, Mapping
+from urllib.parse import urlsplit
 
 from ...module_utils._system.service_names import PROXY, PROXY_RULES, service_unit
 from ...module_utils._types.clients import PeerStatus, ProxyStatus
@@ -34,18 +35,22 @@ def peers_of(statuses: Mapping[str, Status]) -> dict[str, PeerStatus]:
     return {name: peers for name, each in statuses.items() if "clients" in each and (peers := each["clients"]["peers"])}
 
 
-def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
+def list_running(statuses: Mapping[str, Status]) -> list[str]:
     """A node or execution client that is down has a finding of its own, so the path to it is not reported."""
-    running = [
+    return [
         name for name, each in statuses.items() if each["height"] is not None and "execution" not in each["reasons"]
     ]
+
+
+def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
+    running = list_running(statuses)
     members = [name for name in running if statuses[name]["mode"] == Mode.RAFT and "clients" in statuses[name]]
     proxies, peers = proxies_of(statuses), peers_of(statuses)
     for name, status in statuses.items():
-        if why := status["reasons"].get("clients"):
-            message = f"Its client proxy and peers could not be checked: {why}."
+        if why := status["reasons"].get("clients") or status["reasons"].get("reach"):
+            message = f"Its client proxy and its connections to other members could not be checked: {why}."
             yield Finding("client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}")
-    yield from _check_proxies(run, proxies, members, running)
+    yield from _check_proxies(run, proxies, members, running, producer)
     yield from _check_routes(proxies, running, producer)
     unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
     yield from unpeered
@@ -65,12 +70,18 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
 
 
 def _check_proxies(
-    run: Run, proxies: Mapping[str, ProxyStatus], members: t.Sequence[str], running: t.Sequence[str]
+    run: Run,
+    proxies: Mapping[str, ProxyStatus],
+    members: t.Sequence[str],
+    running: t.Sequence[str],
+    producer: str | None,
 ) -> Iterator[Finding]:
     remedy = f"Run {typed_command('clients')}"
     for name, proxy in proxies.items():
         if proxy["error"]:
             message = f"Its client proxy is not working: {proxy['error']}."
+            if name == producer:
+                message += " It produces the blocks, so the clients of the other members can fail too."
             yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}")
         elif unknown := [member for member in members if member not in proxy["unreached"]]:
             yield Finding(_PROXY, DEGRADED, name, f"Its client proxy does not know {', '.join(unknown)}.", remedy)
@@ -164,7 +175,7 @@ def _list_loopback_ports(status: Status) -> set[int]:
 def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]:
     """Report each missing connection once, at the client that lacks the most."""
     missing = {
-        name: [other for other in peers if other != name and not _are_connected(peers, name, other)] for name in peers
+        name: [other for other in peers if other != name and not are_connected(peers, name, other)] for name in peers
     }
     reported: set[str] = set()
     for name in sorted(missing, key=lambda name: (-len(missing[name]), not peers[name]["advice"])):
@@ -172,7 +183,9 @@ def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]
         if not others:
             continue
         reported.add(name)
-        remedy = "A client redials within a minute. Otherwise check the firewalls between the clients' P2P ports"
+        ports = {urlsplit(enode).port for each, enode in peers[name]["enodes"].items() if each in (name, *others)}
+        numbers = ", ".join(sorted(map(str, ports)))
+        remedy = f"It redials within a minute. Otherwise open the P2P port (TCP {numbers}) between these members"
         if any(peers[each]["needs_restart"] for each in (name, *others)):
             remedy = f"Run {typed_command('restart')}"
         elif advice := peers[name]["advice"]:
@@ -183,7 +196,7 @@ def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]
         yield Finding(_PEERS, DEGRADED, name, message, remedy)
 
 
-def _are_connected(peers: Mapping[str, PeerStatus], one: str, other: str) -> bool:
+def are_connected(peers: Mapping[str, PeerStatus], one: str, other: str) -> bool:
     return other in peers[one]["connected"] or one in peers[other]["connected"]
 
 

@@ -32,6 +32,7 @@ from .installed import installed_reasons
 from .member import member_problem, other_hosts
 from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
+from .reach import answer_reasons, build_successor_rule, port_reasons
 from .remedies import adapt_remedy
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
@@ -110,6 +111,8 @@ SOURCES: tuple[Source, ...] = (
     health_reasons,
     config_reasons,
     client_reasons,
+    answer_reasons,
+    port_reasons,
     installed_reasons,
 )
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
@@ -143,6 +146,10 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     reasons = [finding.as_reason() for finding in findings]
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
     tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
+    if tolerance and blocks.producer:
+        rule = build_successor_rule(hosts.statuses, blocks.producer, in_sync, quorum(len(blocks.members)))
+        if all(map(rule.find_quorum_problem, rule.followers)):
+            tolerance = 0
     newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
     sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
     if blocks.is_running and blocks.members:

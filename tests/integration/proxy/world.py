@@ -63,6 +63,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % status)
 
     def do_GET(self):
+        if self.server.server_address[1] == WATCH_PORT and self.path != "/leader":
+            self.reply(200 if (self.server.name, self.path) in self.server.world.watch_routes else 404)
+            return
         if not self.headers.get("Upgrade"):
             self.reply(200 if self.server.name == self.server.world.leader else 503)
             return
@@ -72,6 +75,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         )
         while self.rfile.read(1):
             self.wfile.write(self.server.name.encode())
+
+    def do_OPTIONS(self):
+        self.close_connection = True
+        if self.server.name not in self.server.world.silent:
+            self.reply(503)
 
     def do_POST(self):
         length = int(self.headers["Content-Length"])
@@ -208,6 +216,7 @@ class World:
     def __init__(self, stack, prefix, *, listen="private", is_peered=False, is_evm=True, can_reload=False):
         self.can_reload = can_reload
         self.stack, self.leader, self.received, self.prefix = stack, "c", [], prefix
+        self.watch_routes, self.silent = set(), set()
         self.inner_prefix, self.client_address = "fd00:88::" if ":" in prefix else "10.87.254.", f"{prefix}9"
         self.loopback, self.client_side = "::1" if ":" in prefix else "127.0.0.1", self.namespace()
         self._suffix = "/64 nodad" if ":" in prefix else "/24"
