@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 
 from ...module_utils._node import da_client
 from ...module_utils._node.da_position import MARGIN
@@ -138,11 +138,6 @@ def inclusion_lag_s(status: Status | None) -> float:
     da = status["da"] if status else None
     lag_s = math.inf if not da or da["include_lag_s"] is None else da["include_lag_s"]
     return lag_s if lag_s > _NORMAL_LAG_S else 0.0
-
-
-def rank_successors(names: Sequence[str], statuses: Mapping[str, Status]) -> list[str]:
-    """Return the members by their inclusion lag. A leader does not read the DA layer, so it never catches up."""
-    return sorted(names, key=lambda name: inclusion_lag_s(statuses.get(name)))
 
 
 def repair_start_heights(statuses: Mapping[str, Status]) -> dict[str, int]:

@@ -11,7 +11,6 @@ from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
 from .._findings.typed_command import typed_command
-from .._health.da import rank_successors
 from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
 from .._run.maintenance import in_maintenance
 from .._run.registered import Result
@@ -19,6 +18,7 @@ from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
+from .successor import choose_successor, read_rule, require_quorum
 
 
 class SyncCheck(t.TypedDict, total=False):
@@ -70,7 +70,9 @@ def require_spare_member(run: Run) -> Verbatim[SyncCheck]:
             f"{len(run.names)}). Not in sync: {describe_lag(lagging)}. Nothing was changed. Fix these members, "
             "and run again."
         )
-    return {"in_sync": in_sync, "leader": find_leader(run)}
+    leader = find_leader(run)
+    choose_successor(run, leader, in_sync)
+    return {"in_sync": in_sync, "leader": leader}
 
 
 def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
@@ -87,6 +89,16 @@ def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
             f"{leader}. Not in sync: {describe_lag(lagging)}. {leader} still leads. Fix these members, and run again. "
             f"{REPLACE_HINT}"
         )
+    if successor != leader:
+        rule = read_rule(run, leader, [*peers_in_sync, leader])
+        require_quorum(rule, successor)
+        # A rolling restart names its own successor, and has to be able to finish.
+        if not run.values.get("successor") and (problem := rule.find_client_problem(successor)):
+            raise HaError(
+                f"Cannot transfer leadership: {problem}. {leader} still leads. Choose another member, or fix what "
+                f"{typed_command('status')} reports. To move leadership to the best member in any case, run "
+                f"{typed_command('restart', evnode_restart=leader)}"
+            )
     return {"leader": leader, "successor": successor}
 
 
@@ -134,10 +146,7 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
             f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
             f"{describe_lag(lagging)}. {REPLACE_HINT}"
         )
-    return {
-        "in_sync": in_sync,
-        "successor": rank_successors(in_sync, run.results.statuses(Result.VERIFICATION_REFERENCE))[0],
-    }
+    return {"in_sync": in_sync, "successor": choose_successor(run, member, [*in_sync, member])}
 
 
 def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
@@ -180,4 +189,4 @@ def check_maintenance_stop(run: Run) -> Verbatim[SyncCheck]:
             f"Stopping {member} would leave no quorum: {quorum} other members must be in sync. Not in sync: "
             f"{describe_lag(lagging)}. Nothing was changed. Fix these members, and run again."
         )
-    return {"successor": rank_successors(others, run.results.statuses(Result.VERIFICATION_REFERENCE))[0]}
+    return {"successor": choose_successor(run, member, in_sync)}

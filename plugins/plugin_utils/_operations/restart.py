@@ -10,12 +10,13 @@ import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
+from ...module_utils._member.successor_rule import SuccessorRule
 from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
 from .._discovery.availability import describe_quorum
 from .._findings.finding import BLOCK, format_table
 from .._findings.typed_command import typed_command
-from .._health.da import da_readings, is_frozen, node_settings, rank_successors, repair_start_heights
+from .._health.da import da_readings, is_frozen, node_settings, repair_start_heights
 from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
 from .._plan.downtime import leader_restart_downtime
@@ -24,6 +25,7 @@ from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
+from .successor import rank_successors, read_rule
 
 _ALL = "all"
 _REBOOT = "evnode_reboot is set"
@@ -123,7 +125,12 @@ def restart_order(run: Run) -> RestartOrder:
         raise HaError(f"{'. '.join(errors)}. No member was restarted.")
     # These need no restart, but an interrupted upgrade has to be completed, or the unit enabled.
     incomplete = [name for name in scope["selected"] if examined[name].get("is_incomplete")]
-    running, leaders, ranking = find_raft_nodes(statuses), find_leaders(statuses), rank_successors(run.names, statuses)
+    running, leaders = find_raft_nodes(statuses), find_leaders(statuses)
+    # Stopped members are started first, so they count.
+    rule = read_rule(run, next(iter(leaders), ""), list(statuses), Result.RESTART_BEFORE)
+    ranking = rank_successors(rule, run.names, statuses)
+    if run.settings.get("evnode_program") or statuses.keys() - set(running):  # the last follower takes over
+        ranking.sort(key=rule.rank, reverse=True)
     failing = [name for name, status in statuses.items() if status["crashes"] or status["unit_active"] is False]
     # Stopped members come first, because the others are restarted only while these are in sync.
     order = sorted(
@@ -146,13 +153,18 @@ def restart_order(run: Run) -> RestartOrder:
         "order": order,
         "steps": steps,
         "changed_members": changed,
-        "canary": _choose_canary(run, order, changed, running, leaders),
+        "canary": _choose_canary(run, order, changed, running, leaders, rule),
         "written_first": [*harmless, *together],
     }
 
 
 def _choose_canary(
-    run: Run, order: Sequence[str], changed: Sequence[str], running: Sequence[str], leaders: Sequence[str]
+    run: Run,
+    order: Sequence[str],
+    changed: Sequence[str],
+    running: Sequence[str],
+    leaders: Sequence[str],
+    rule: SuccessorRule,
 ) -> str | None:
     """Return the member that takes over from a leader that is about to get new settings.
 
@@ -162,15 +174,11 @@ def _choose_canary(
     if not set(leaders) & set(changed):
         return None
     if not followers:  # an earlier run has given them the settings
-        return next(
-            iter(
-                rank_successors(
-                    [name for name in running if name not in leaders], run.results.statuses(Result.RESTART_BEFORE)
-                )
-            ),
-            None,
-        )
-    return followers[-1] if run.settings.get("evnode_program") or set(followers) - set(running) else followers[0]
+        candidates = [name for name in running if name not in leaders]
+        return next(iter(rank_successors(rule, candidates, run.results.statuses(Result.RESTART_BEFORE))), None)
+    if run.settings.get("evnode_program") or set(followers) - set(running):
+        return followers[-1]
+    return followers[0]
 
 
 def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -> Iterator[str]:

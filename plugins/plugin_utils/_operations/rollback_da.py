@@ -12,20 +12,23 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._system.errors import HaError
-from .._health.da import inclusion_lag_s, rank_successors, repair_start_heights
+from .._health.da import inclusion_lag_s, repair_start_heights
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import find_leaders
 from .._run.vault import Verbatim
 from .gates import SyncCheck, describe_lag, split_by_sync
+from .successor import choose_successor, read_rule
 
 
 def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
     """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help."""
     lag_s = inclusion_lag_s(run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer))
-    _in_sync, lagging = split_by_sync(run)
+    in_sync, lagging = split_by_sync(run)
     leaders = find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT))
     if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
+        return {}
+    if read_rule(run, leaders[0], in_sync).find_quorum_problem(run.sequencer):
         return {}
     return {"leader": leaders[0], "successor": run.sequencer}
 
@@ -51,8 +54,7 @@ def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
         raise HaError(f"The DA heights of {run.sequencer} could not be read. Run again. {_WITHOUT_REPAIR}")
     if not inclusion_lag_s(statuses[run.sequencer]):
         return {}
-    others = [name for name in in_sync if name != run.sequencer]
-    return {"start_height": start_height, "successor": rank_successors(others, statuses)[0]}
+    return {"start_height": start_height, "successor": choose_successor(run, run.sequencer, in_sync)}
 
 
 def require_repaired(run: Run) -> Verbatim[SyncCheck]:

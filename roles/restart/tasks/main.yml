@@ -27,6 +27,7 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     da: true
+    reach: true
     details: "{{ evnode_repair_da }}"
   timeout: 300
   register: restart_before

@@ -4,6 +4,7 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     da: "{{ verification_reads_da | default(false) }}" # for the choice of a successor
+    reach: true
   timeout: 300
   register: verification_reference
 

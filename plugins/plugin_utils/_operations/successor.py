@@ -1,0 +1,46 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Apply the rule for a successor to the members that a run has read."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._member.successor_rule import SuccessorRule
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.status import Status
+from .._health.da import inclusion_lag_s
+from .._health.reach import build_successor_rule
+from .._run.registered import Result
+from .._run.run import Run
+from .._run.running_nodes import find_leaders
+
+
+def read_rule(
+    run: Run, leader: str, in_sync: Sequence[str], reading: Result = Result.VERIFICATION_REFERENCE
+) -> SuccessorRule:
+    return build_successor_rule(run.results.statuses(reading), leader, in_sync, run.chain["cluster"]["quorum"])
+
+
+def rank_successors(rule: SuccessorRule, names: Sequence[str], statuses: Mapping[str, Status]) -> list[str]:
+    """Return the best one first. A leader does not read the DA layer, so it never makes up for an inclusion lag."""
+    return sorted(names, key=lambda name: (rule.rank(name), inclusion_lag_s(statuses.get(name))))
+
+
+def choose_successor(run: Run, member: str, in_sync: Sequence[str]) -> str:
+    """Return who takes over if ``member`` leads at its stop. Raises HaError if it leads, and no successor is safe."""
+    rule = read_rule(run, member, in_sync)
+    successor = rank_successors(rule, rule.followers, run.results.statuses(Result.VERIFICATION_REFERENCE))[0]
+    if member in find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT)):
+        require_quorum(rule, successor)
+    return successor
+
+
+def require_quorum(rule: SuccessorRule, successor: str) -> None:
+    if problem := rule.find_quorum_problem(successor):
+        raise HaError(
+            f"Cannot transfer leadership: {problem}. {rule.leader} still leads. Open that port between all members, "
+            "and run again."
+        )
