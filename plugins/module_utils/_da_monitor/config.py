@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import os
 import typing as t
 
 from .._member.member import Member
@@ -36,6 +37,13 @@ class RepairConfig(t.NamedTuple):
         node_ids = sorted(member["node_id"] for member in self.members)
         position = node_ids.index(self.member.me["node_id"])
         return Turns(position, len(node_ids), slot_blocks(self.profile["block_time_s"]))
+
+    def find_start_problem(self) -> str | None:
+        """Call this as the node's account."""
+        for path, mode in self.start_files:
+            if not os.access(path, mode):
+                return f"the node could not start again, because its account cannot use {path}"
+        return None
 
 
 class MonitorConfig(t.NamedTuple):

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import collections
 import logging
-import os
+import math
 import typing as t
 
 from .._member.da_config import has_start_height
@@ -35,6 +35,8 @@ CALM_S = 15.0
 """How long all members must have been in sync, and a successor suitable. Raft retries a member after up to 10 s."""
 _NORMAL_LAG_S = 20.0
 _DA_TIMEOUT_S = 5.0
+_MAX_FUTILE_RESTARTS = 3
+_HELPED_AFTER_S = 300.0
 
 logger = logging.getLogger(__name__)
 
@@ -45,6 +47,22 @@ class Progress(t.NamedTuple):
     height: int
     submitted: int
     included: int
+
+
+class _FutileRestarts:
+    """Counts the restarts after which the height soon froze again, without an election that would explain it."""
+
+    def __init__(self) -> None:
+        self._count, self._term, self._frozen_at, self._repaired_at = 0, 0, -math.inf, -math.inf
+
+    def count(self, now: float, term: int, repaired_at: float) -> int:
+        """Call this at each poll at which the height is frozen."""
+        if term > self._term or now - self._frozen_at > _HELPED_AFTER_S:
+            self._count = 0
+        elif repaired_at != self._repaired_at:
+            self._count += 1
+        self._term, self._frozen_at, self._repaired_at = max(term, self._term), now, repaired_at
+        return self._count
 
 
 class RepairMonitor:
@@ -66,6 +84,7 @@ class RepairMonitor:
         self._calm_since: dict[str, float] = {}
         """By member, since when it has been fit for this repair: this one to stop, any other one to take over."""
         self._term, self._paused_until, self._logged = 0, 0.0, ""
+        self._futile = _FutileRestarts()
 
     def poll(self) -> None:
         now = self._clock.monotonic()
@@ -78,11 +97,14 @@ class RepairMonitor:
         if now < max(self._problem_since[cause] + TIMEOUTS_S[cause], self._paused_until):
             return
         backoff = read_backoff(self._unit)
-        if now < backoff.allowed_at:
+        if cause == FROZEN and self._futile.count(now, view.term, backoff.at) >= _MAX_FUTILE_RESTARTS:
+            reason = f"{_MAX_FUTILE_RESTARTS} restarts have not helped. Check that da.address leads to one DA node only"
+            self._log(logging.ERROR, cause, reason)
+        elif now < backoff.allowed_at:
             self._log(logging.ERROR, cause, f"repair {backoff.attempts} has not helped, and the next one is delayed")
         elif reason:
             self._log(logging.WARNING, cause, reason)
-        elif self._config.turns.may_begin(view.height):
+        elif self._config.turns.may_begin(view.height) and view.may_stop(self._config, cause):
             self._request_repair(view, cause, now)
 
     def _track_problems(self, now: float) -> str | None:
@@ -123,12 +145,16 @@ class RepairMonitor:
     def _track_calm(self, view: ClusterView, cause: str, now: float) -> str | None:
         """Return why the cluster is not ready for this repair."""
         reason = view.find_reason_to_wait(self._config)
-        successors = self._list_successors(view, cause)
+        problems = {
+            name: view.find_successor_problem(self._config.name, name, cause)
+            for name in self._list_successors(view, cause)
+        }
+        successors = [name for name, problem in problems.items() if not problem]
         earlier = self._calm_since if view.term == self._term else {}
         fit = [] if reason else [self._config.name, *successors]
         self._term, self._calm_since = view.term, {name: earlier.get(name, now) for name in fit}
         if not reason and self._recent[-1].is_leader and not successors:
-            return "no other member is free of this problem"
+            return "; ".join(map(str, problems.values())) or "no other member is free of this problem"
         return reason
 
     def _list_successors(self, view: ClusterView, cause: str) -> list[str]:
@@ -157,9 +183,8 @@ class RepairMonitor:
 
     def _prepare(self, cause: str) -> int | None:
         """Return the node's next start height. Raises HaError if a restart would fail, or would not help."""
-        for path, mode in self._config.start_files:
-            if not os.access(path, mode):
-                raise HaError(f"the node could not start again, because its account cannot use {path}")
+        if problem := self._config.find_start_problem():
+            raise HaError(problem)
         settings, is_pinned = self._read_settings(), has_start_height(self._unit)
         start_height = None if is_pinned else find_start_height(self._node, settings)
         if cause == NOT_PUBLISHING:

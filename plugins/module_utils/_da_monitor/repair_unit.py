@@ -32,9 +32,9 @@ from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .backoff import read_backoff, write_backoff
 from .client_repair import repair_client
 from .config import MonitorConfig, RepairConfig
-from .members import read_cluster
+from .members import ClusterView, read_cluster
 from .position import is_member
-from .request import CAUSES, CLIENT_AHEAD, Request, read_request
+from .request import CAUSES, CLIENT_AHEAD, UNSERVED, Request, read_request
 from .turns import SLOT_S
 
 _MAX_REQUEST_AGE_S = SLOT_S
@@ -49,7 +49,7 @@ def handle_request(config: MonitorConfig, clock: Clock = SYSTEM_CLOCK) -> None:
     request = read_request(config.unit)
     if not request or not is_member(config.unit):
         return
-    if request.cause != CLIENT_AHEAD:
+    if request.cause not in (CLIENT_AHEAD, UNSERVED):
         with contextlib.suppress(HaError):  # a run may be writing the same file
             write_start_height(config.unit, request.start_height)
     if (
@@ -80,46 +80,57 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
         raise HaError("the node is not a member of the cluster that this unit was installed for")
     if request.successor not in [None, *(other["name"] for other in member.others)]:
         raise HaError("the successor is not a member")
-    _require_turn(config, member, node, clock)
+    is_unserved = request.cause == UNSERVED
+    if is_unserved and not request.successor:
+        raise HaError("the request has no successor")
+    view = _require_turn(config, request, node, clock)
     with contextlib.ExitStack() as stack:
         # Before the drain, so that one which fails backs off too.
-        backoff = backoff.with_attempt(clock.monotonic())
+        backoff = backoff.with_attempt(clock.monotonic())._replace(transfer_term=view.term + 1 if is_unserved else None)
         write_backoff(member.unit, backoff)
         step = f"Transferring leadership to {member.successor}" if member.successor else "Restarting the node"
         logger.warning("%s, because %s (repair %d).", step, request.cause, backoff.attempts)
         if member.successor:
             drain = plan_drain(member.profile, member.intake_ports, stops_client=False)
             stack.enter_context(drain_clients(drain, node, clock=clock))
+            spare_blocks = (
+                config.turns.slot_blocks if is_unserved else config.turns.spare_blocks(int(node.state()["height"]))
+            )
             elect_successor(
                 member,
                 node,
                 clock,
-                max_wait_s=config.turns.spare_blocks(int(node.state()["height"])) * member.profile["block_time_s"],
-                last_check=lambda: _require_turn(config, member, node, clock),
+                max_wait_s=spare_blocks * member.profile["block_time_s"],
+                last_check=lambda: _require_turn(config, request, node, clock),
             )
         # A former leader exits, and may hang. This also skips the restart delay.
         systemd.reset_failed(member.service)
         systemd.restart(member.service)
         synced = wait_until(
-            lambda: read_cluster(config).find_reason_to_wait(config),
+            lambda: read_cluster(config).find_reason_to_wait(config, request.cause),
             lambda reason: reason is None,
             timeout=_SYNC_TIMEOUT_S,
             interval=1,
             clock=clock,
         )
+    if is_unserved:  # the transfer may have taken more than one election
+        write_backoff(member.unit, backoff._replace(transfer_term=max(read_cluster(config).term, view.term + 1)))
     if not synced.ok:
         logger.error("ALERT: %g s after the restart of this member's node, %s.", _SYNC_TIMEOUT_S, synced.last)
 
 
-def _require_turn(config: RepairConfig, member: Member, node: NodeClient, clock: Clock) -> None:
+def _require_turn(config: RepairConfig, request: Request, node: NodeClient, clock: Clock) -> ClusterView:
     began_at = clock.monotonic()
     view = read_cluster(config)
-    if reason := view.find_reason_to_wait(config):
+    if reason := view.find_reason_to_wait(config, request.cause):
         raise HaError(reason)
-    if is_leader(node) != bool(member.successor):
+    if is_leader(node) != bool(request.successor):
         raise HaError("the leader has changed")
-    if not config.turns.may_stop(view.height) or clock.monotonic() - began_at > _MAX_CHECK_S:
+    if request.successor and (reason := view.find_successor_problem(config.name, request.successor, request.cause)):
+        raise HaError(reason)
+    if not view.may_stop(config, request.cause) or clock.monotonic() - began_at > _MAX_CHECK_S:
         raise HaError("this member's turn is over")
+    return view
 
 
 def find_untested_change(member: Member) -> str | None:

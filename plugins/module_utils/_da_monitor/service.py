@@ -16,7 +16,7 @@ from .._node.execution import ExecutionClient
 from .._node.rpc import NodeClient
 from .._system.daemon import Watchdog, start_logging
 from .._system.errors import HaError
-from . import access, client_repair, position, repair_monitor
+from . import access, client_repair, position, repair_monitor, service_monitor
 from .config import AS_ROOT, MonitorConfig
 from .repair_unit import handle_request
 
@@ -66,6 +66,8 @@ def _list_duties(config: MonitorConfig) -> dict[str, tuple[t.Callable[[], None],
     if node and config.repair:
         monitor = repair_monitor.RepairMonitor(config.repair, node, probe, read_settings)
         duties["self-repair check"] = monitor.poll, repair_monitor.POLL_INTERVAL_S
+        service = service_monitor.ServiceMonitor(config.repair, node)
+        duties["client service check"] = service.poll, service_monitor.POLL_INTERVAL_S
         if execution := config.repair.profile.get("execution"):
             client = client_repair.ClientMonitor(config.repair, node, ExecutionClient(execution["eth_url"]))
             duties["execution client check"] = client.poll, client_repair.POLL_INTERVAL_S

@@ -40,7 +40,7 @@ def elect_successor(
     clock: Clock,
     *,
     max_wait_s: float = _DA_WINDOW_TIMEOUT_S,
-    last_check: t.Callable[[], None] = lambda: None,
+    last_check: t.Callable[[], object] = lambda: None,
 ) -> int:
     """Trigger an election on the successor, and return the last Raft index before it.
 

@@ -10,6 +10,7 @@ import typing as t
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.config import RepairConfig
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.members import ClusterView
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.successor_rule import ClosedPort
 from tests.unit.plugins.conftest import FakeClock
 
 NAMES = ("node-1", "node-2", "node-3")
@@ -28,18 +29,19 @@ class FakeCluster:
     def __init__(self, clock: FakeClock) -> None:
         self.clock, self.leader, self.node_id = clock, "node-1", "node-2"
         self.changes: dict[str, dict[str, int | None]] = {name: {} for name in NAMES}
+        self.closed: list[tuple[str, str, int, str]] = []
 
     def metrics(self, name: str) -> dict[str, int]:
         height = int(self.clock.now)
         values = {
             "height": height, "raft_index": 3 * height, "raft_term": 4, "leader": int(name == self.leader),
             "da_submitted_height": height - 2, "da_included_height": height - 4, "da_node_usable": 1,
-            "repair_slot_blocks": 10, **self.changes[name],
+            "repair_slot_blocks": 10, "clients_unanswered_seconds": 0, **self.changes[name],
         }  # fmt: skip
         return {key: value for key, value in values.items() if value is not None}
 
     def read(self, _config: RepairConfig) -> ClusterView:
-        return ClusterView({name: self.metrics(name) for name in NAMES})
+        return ClusterView({name: self.metrics(name) for name in NAMES}, [ClosedPort(*each) for each in self.closed])
 
     def raft_node(self) -> dict[str, t.Any]:
         return {"is_leader": self.leader == "node-2", "node_id": self.node_id}

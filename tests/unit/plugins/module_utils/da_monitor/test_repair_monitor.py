@@ -187,3 +187,23 @@ def test_the_metrics_of_every_member_are_read(monkeypatch: pytest.MonkeyPatch) -
     text = b'# HELP evnode_ha_up 1\nevnode_ha_up 1\nevnode_ha_height{chain_id="a} 3"} 17\nevnode_ha_guard_seconds 1.5\n'
     monkeypatch.setattr(members, "request", lambda *_url, **_limits: Reply(200, text))
     assert members.read_cluster(CONFIG).members == {name: {"up": 1, "height": 17} for name in NAMES}
+
+
+def test_a_leader_stays_if_the_followers_cannot_reach_each_other(member, caplog):
+    member.leader, member.changes["node-2"] = "node-2", CANNOT_PUBLISH
+    member.closed = [("node-1", "node-3", 5001, "raft"), ("node-3", "node-1", 5001, "raft")]
+    assert member.run(400) == []
+    assert "node-1 has no quorum without node-2, because node-1 cannot reach TCP port 5001 of node-3" in caplog.text
+
+
+@pytest.mark.parametrize(("event", "restarts"), [(None, 3), ("election", 6), ("recovery", 6)])
+def test_restarts_that_do_not_help_end_until_something_has_changed(member, caplog, event, restarts):
+    def each_poll():
+        now = member.clock.now
+        member.backoff = Backoff(1, member.requests[-1][0]) if member.requests else Backoff()
+        member.changes = {name: {"raft_term": 4 + (event == "election" and now > 900)} for name in NAMES}
+        if not (event == "recovery" and 600 < now < 1000):
+            member.changes["node-2"].update(IS_FROZEN)
+
+    assert len(member.run(2000, each_poll)) == restarts
+    assert "3 restarts have not helped" in caplog.text

@@ -176,3 +176,19 @@ def test_a_restart_applies_only_the_timeouts_of_the_first_leader(
     monkeypatch.setattr(mode, "pending_restart", lambda *_arguments: mode.PendingRestart("changed", True))
     member = CONFIG.member._replace(config_dir=str(tmp_path), state_dir=str(tmp_path))
     assert bool(repair_unit.find_untested_change(member)) is is_refused
+
+
+def test_a_leader_whose_clients_get_no_answer_needs_no_turn_and_records_the_transfer(host):
+    host.leader, host.clock.now = "node-2", 0
+    assert host.handle(cause=request.UNSERVED, successor="node-3") == [], "the metrics do not confirm it"
+    host.changes["node-2"] = {"clients_unanswered_seconds": 60}
+    host.closed = [("node-1", "node-3", 9090, "client")]
+    assert host.handle(cause=request.UNSERVED, successor="node-3") == []
+    assert host.handle(cause=request.UNSERVED, successor="node-1") == ["close", "elect node-1", "restart", "open"]
+    assert backoff.read_backoff("chain").transfer_term == 5
+
+
+@pytest.mark.parametrize(("seconds", "cause"), [(30, request.FROZEN), (60, request.UNSERVED)])
+def test_no_follower_restarts_while_the_leader_may_hand_over_without_a_turn(host, seconds, cause):
+    host.changes["node-1"] = {"clients_unanswered_seconds": seconds}
+    assert host.handle(cause=cause) == []
