@@ -193,10 +193,11 @@ def test_a_request_that_is_held_with_the_old_key_is_delivered(stage, monkeypatch
     world = stage.world
     stage.run(BEFORE_SWITCH)
     world.elect(None)
+    polls = itertools.count()
 
     def elect_if_waiting(*arguments):
         is_waiting = proxy_probe.is_waiting_for_leader(*arguments)
-        if is_waiting:
+        if is_waiting and next(polls):
             world.leader = "b"
         return is_waiting
 
