@@ -24,7 +24,7 @@ from .._run.running_nodes import instrumentation_ports
 from .installed import lacks_proxy
 
 NOT_ROUTED = "clients-not-routed"
-_PROXY, _PEERS = "client-proxy", "execution-peers"
+_PROXY, _EXPOSED, _PEERS = "client-proxy", "client-proxy-exposed", "execution-peers"
 
 
 def proxies_of(statuses: Mapping[str, Status]) -> dict[str, ProxyStatus]:
@@ -97,6 +97,18 @@ def _check_proxies(
             "such as nginx, bypass it."
         )
         yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy)
+    if exposed := [name for name, proxy in proxies.items() if proxy["has_open_cli"]]:
+        message = (
+            f"The client proxy of {', '.join(exposed)} is from version 1.2.0. Every local account can change its "
+            "access lists, and read its key for loopback ports if it has one."
+        )
+        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy)
+    elif admitting := [name for name, proxy in proxies.items() if proxy["admits_old_key"]]:
+        message = (
+            f"The client proxy of {', '.join(admitting)} still admits keys of version 1.2.0, which every local "
+            "account could read."
+        )
+        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy)
     for name in members if proxies else ():
         if name not in proxies:
             message = f"{name} has no client proxy, unlike other members. Its clients do not reach the leader."

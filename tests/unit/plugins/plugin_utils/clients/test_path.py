@@ -204,3 +204,9 @@ def test_the_proxy_relies_only_on_peers_that_are_known_to_connect(first, second,
     hosts = [{"peer": {"is_managed": True, "enode": "enode://id", **each}} for each in (first, second, {})]
     assert are_all_peered(make_run(hosts)) is expected
     assert not are_all_peered(make_run(hosts, evnode_execution_peering=False))
+
+
+@pytest.mark.parametrize("faults", [["has_open_cli"], ["admits_old_key"], ["has_open_cli", "admits_old_key"]])
+def test_a_proxy_that_local_accounts_can_misuse_is_reported_once(faults):
+    proxy = {"leaders": ["a"], "unreached": {name: [] for name in NAMES}, **dict.fromkeys(faults, True)}
+    assert [each.id for each in findings([{"proxy": proxy}] * 3)] == ["client-proxy-exposed"]
