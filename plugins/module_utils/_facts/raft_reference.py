@@ -50,10 +50,13 @@ def wait_for_reference(
 
 def query_peers(peers: t.Mapping[str, str]) -> list[RaftMember]:
     """Return the peers that respond."""
-    with concurrent.futures.ThreadPoolExecutor(len(peers) or 1) as pool:
-        members = list(pool.map(_query, peers.values()))
     # A host that was restored from a snapshot may run an earlier cluster, which has other node IDs.
-    return [peer for peer in members if peer and peer.node_id in peers]
+    return [peer for peer in query_members(list(peers.values())) if peer.node_id in peers]
+
+
+def query_members(addresses: t.Sequence[str]) -> list[RaftMember]:
+    with concurrent.futures.ThreadPoolExecutor(len(addresses) or 1) as pool:
+        return [member for member in pool.map(_query, addresses) if member]
 
 
 def _query(address: str) -> RaftMember | None:

@@ -18,7 +18,7 @@ import typing as t
 from .._member import successor
 from .._system.daemon import Watchdog, start_logging
 from .._system.wait import SYSTEM_CLOCK
-from . import early_start, follower_role, hung_shutdown, node_queries, raft_log_check, silent_raft
+from . import deposed_leader, early_start, follower_role, hung_shutdown, node_queries, raft_log_check, silent_raft
 from .config import GuardConfig
 from .kill_check import KillCheck
 from .leader_check import LeaderCheck
@@ -44,6 +44,9 @@ def main(arguments: t.Sequence[str]) -> int:
     shutdown_monitor = hung_shutdown.HungShutdownMonitor(config.rpc_port, process)
     raft_monitor = silent_raft.SilentRaftMonitor(config, process, lambda: log.tail.last_index)
     flush = StoreFlush(config, lambda: log.tail.height)
+    deposed = deposed_leader.DeposedLeaderMonitor(
+        config, process, lambda: leader_check.led_term, lambda: not flush.error
+    )
     log_check = raft_log_check.RaftLogCheck(config, flush_error=lambda: flush.error, read_error=lambda: log.error)
 
     def poll_forever(name: str, poll: t.Callable[[], None], interval_s: float) -> t.NoReturn:
@@ -66,6 +69,7 @@ def main(arguments: t.Sequence[str]) -> int:
         ("successor check", successors.poll, successor.POLL_INTERVAL_S),
         ("process check", check_process, hung_shutdown.POLL_INTERVAL_S),
         ("Raft port check", raft_monitor.poll, silent_raft.POLL_INTERVAL_S),
+        ("former leader check", deposed.poll, deposed_leader.POLL_INTERVAL_S),
         ("store flush", flush.poll, flush.interval_s),
     ):
         threading.Thread(target=poll_forever, args=loop, daemon=True).start()

@@ -94,6 +94,8 @@ class LeaderCheck:
         self._node, self._submit = node or NodeClient(config.rpc_address, timeout=TIMEOUT_S), submit
         self._polled_at = self._read_at = -math.inf  # so a term that began before the guard is at its last moment
         self._term = self._begin_term(0)
+        self.led_term = 0
+        """The last term that the node is known to have won."""
 
     @property
     def interval_s(self) -> float:
@@ -116,6 +118,8 @@ class LeaderCheck:
             # Before it is known who leads, because the responses take two round trips.
             term.indexes.update(self._peers.poll_last_indexes())
             term.is_done = self._check_term()
+        if term.node.has_led:
+            self.led_term = term.number
         if term.is_clearance_pending and not self._follower_role.is_connected():
             term.is_clearance_pending = False
             publish_height(self._config.directory, CLEARED_TERM, term.number)

@@ -140,6 +140,8 @@ def test_a_leader_is_cleared_once_its_follower_role_has_ended_and_producing_afte
     assert read_terms() == [3, 2]
     member.sign(206)
     assert read_terms() == [3, 3]
+    member.elect("node-2")
+    assert member.guard.led_term == 3
 
 
 # A leader that lacks a block
