@@ -9,6 +9,7 @@ import argparse
 import contextlib
 import dataclasses
 import json
+import math
 import os
 import random
 import shutil
@@ -23,10 +24,10 @@ from lab.settings import CHECKOUT, from_environment
 from lab.shell import exit_on_sigterm
 from lab.soak import checks, picture, summary
 from lab.soak.cluster import Cluster
-from lab.soak.faults import FAULTS, shuffle_forever
+from lab.soak.faults import FAULTS, Target, build_event, shuffle_forever
 from lab.soak.observer import Observer
 from lab.soak.record import Event, Record
-from lab.testkit import alerts, front_ends, history, power
+from lab.testkit import alerts, front_ends, history, partial_faults, power
 from lab.testkit.clients import Client
 
 _SETTLE_S = 15.0
@@ -40,6 +41,8 @@ class Soak:
             self._lab, self._lab.hosts[0], options.rate, tls_port=front_ends.HOST_PORT, changes_state=False
         )
         self._observer = Observer(self._lab, record, self._client)
+        purposes, rng = options.ports or list(partial_faults.member_ports(self._lab)), random.Random(options.seed)
+        self._purposes = {kind: shuffle_forever(purposes, rng) for kind, fault in FAULTS.items() if fault.closes_port}
 
     def run(self, directory: Path) -> None:
         cluster, observer, sequencer = self._cluster, self._observer, self._lab.hosts[0]
@@ -81,8 +84,8 @@ class Soak:
     def _inject_faults(self) -> None:
         options, rng = self._options, random.Random(self._options.seed)
         began_at = time.time()
-        end = began_at + 60 * options.minutes
-        for kind in shuffle_forever(options.faults, rng):
+        end = math.inf if options.once else began_at + 60 * options.minutes
+        for kind in options.faults if options.once else shuffle_forever(options.faults, rng):
             time.sleep(max(min(began_at + options.interval, end) - time.time(), 0))
             if (began_at := time.time()) >= end:
                 return
@@ -92,15 +95,17 @@ class Soak:
         fault, members = FAULTS[kind], self._cluster.members
         leader = power.wait_for_leader(members)
         follower = rng.choice([host for host in members.hosts if host != leader])
-        victim, other = (leader, follower) if rng.random() < self._options.leader_share else (follower, leader)
-        self._client.move_to(other if fault.stops_node else victim)
+        is_at_leader = fault.is_partial or rng.random() < self._options.leader_share
+        victim, other = (leader, follower) if is_at_leader else (follower, leader)
+        purpose = next(self._purposes[kind]) if fault.closes_port else None
+        target = Target(self._lab, members.hosts, leader, victim, other, purpose)
+        self._client.move_to(victim if fault.is_harmless else other)
         time.sleep(1 + rng.random())
-        now, name = time.time(), victim.name if fault.has_victim else ""
-        event = Event(kind, now, name, hits_leader=fault.stops_node and victim == leader, ended_at=now)
+        event = build_event(kind, target, time.time())
         self._record.events.append(event)
-        with fault.inject(self._lab, victim):
+        with fault.inject(target):
             time.sleep(rng.choice(fault.durations_s))
-            if not fault.stops_node and power.wait_for_leader(members) != leader:
+            if fault.is_harmless and power.wait_for_leader(members) != leader:
                 self._record.problems.append(f"the leader changed during a {kind}")
         event.ended_at = time.time()
         return event
@@ -118,6 +123,9 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     parser.add_argument("--minutes", type=float, default=60, help="how long to inject faults (MINUTES)")
     parser.add_argument("--interval", type=float, default=180, help="min seconds from one fault to the next")
     parser.add_argument("--faults", nargs="+", choices=FAULTS, default=list(FAULTS))
+    parser.add_argument("--once", action="store_true", help="inject --faults in their order, and ignore --minutes")
+    ports = ["raft", "p2p", "watch", "client", *(["execution"] if execution.IS_RETH else [])]
+    parser.add_argument("--ports", nargs="+", choices=ports, help="the ports to close, in turn; default: all")
     parser.add_argument("--leader-share", type=float, default=0.7, help="the share of faults that hit the leader")
     parser.add_argument("--block-ms", type=int, default=250, help="the chain's block time (BLOCK_MS)")
     parser.add_argument("--rtt-ms", type=float, default=10)

@@ -20,6 +20,9 @@ HELD_S = 3.0
 _MAX_WAIT_S = 35.0
 """The proxy responds within 28 s."""
 _MAX_SILENT_OUTAGE_S = 60.0
+_MAX_SILENTLY_UNSERVED_S = 120.0
+_CLIENT_ALERTS = ("EvnodeNoBlock", "EvnodeNoQuorum", "EvnodeProxyNotServing")
+"""Any other alert may be left over from an earlier fault, and does not tell the operator that clients are affected."""
 _ALERT_LINGERS_S = defaultdict(lambda: 90.0, EvnodeLeaderChanges=900.0)
 _MIN_LIFETIME_S = 300.0
 _MEMORY_NOISE_KIB, _FILES_NOISE = 2048, 4
@@ -33,6 +36,7 @@ def find_problems(record: Record) -> list[str]:
         *_find_hanging_requests(record),
         *_find_false_alerts(record),
         *_find_silent_outages(record),
+        *_find_silently_unserved_clients(record),
         *_find_growth(record),
     ]
 
@@ -49,7 +53,16 @@ def _find_lost_transactions(record: Record) -> Iterator[str]:
 
 
 def _find_hanging_requests(record: Record) -> Iterator[str]:
-    if hanging := [request for request in record.requests if request.seconds > _MAX_WAIT_S]:
+    hangs = [event for event in record.events if event.hangs_requests]
+
+    def was_swallowed(request: Request) -> bool:
+        """A proxy cannot take back a request that it has delivered. It must end with the fault, though."""
+        return any(
+            event.began_at - HELD_S <= request.at and request.at + request.seconds <= event.ended_at + _MAX_WAIT_S
+            for event in hangs
+        )
+
+    if hanging := [each for each in record.requests if each.seconds > _MAX_WAIT_S and not was_swallowed(each)]:
         yield f"{len(hanging)} requests had no response within {_MAX_WAIT_S:g} s, {_since(record, hanging[0].at)}"
 
 
@@ -65,6 +78,18 @@ def _find_silent_outages(record: Record) -> Iterator[str]:
     for before, after in itertools.pairwise(record.block_times):
         if after - before > _MAX_SILENT_OUTAGE_S and not any(before <= at <= after for at in pages):
             yield f"no block and no alert for {after - before:.0f} s, {_since(record, before)}"
+
+
+def _find_silently_unserved_clients(record: Record) -> Iterator[str]:
+    """A transaction that is accepted and lost is no service."""
+    if not record.requests:
+        return
+    first, last = min(each.at for each in record.requests), max(each.at + each.seconds for each in record.requests)
+    served = [each.at + each.seconds for each in record.requests if not each.error and not each.is_lost]
+    pages = [at for name in _CLIENT_ALERTS for at in record.alerts.get(name, []) if first < at < last]
+    for before, after in itertools.pairwise(sorted([first, *served, *pages, last])):
+        if after - before >= _MAX_SILENTLY_UNSERVED_S:
+            yield f"no service for clients and no page for {after - before:.0f} s, {_since(record, before)}"
 
 
 def _find_growth(record: Record) -> Iterator[str]:

@@ -12,57 +12,121 @@ import signal
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from lab import chain, fleet, machine, network
+from lab import chain, execution, fleet, machine, network
 from lab.settings import Host, Settings
+from lab.soak.record import Event
+from lab.testkit import partial_faults
 from lab.testkit.clients import cut_power
+
+_PARTIAL_S = (150,)
+"""Longer than the two minutes for which clients may be without service and without an alert."""
+
+
+class Target(NamedTuple):
+    """`other`: a second member. It is the leader unless the victim is. `purpose`: of the port that a fault closes."""
+
+    lab: Settings
+    members: Sequence[Host]
+    leader: Host
+    victim: Host
+    other: Host
+    purpose: str | None = None
+
+    @property
+    def port(self) -> int:
+        return partial_faults.member_ports(self.lab)[str(self.purpose)]
 
 
 class Fault(NamedTuple):
-    """`durations_s`: one of them is chosen. The longer ones outlast the minute after which alerts fire."""
+    """`durations_s`: one of them is chosen. The longer ones outlast the minute after which alerts page."""
 
-    inject: Callable[[Settings, Host], contextlib.AbstractContextManager[None]]
+    inject: Callable[[Target], contextlib.AbstractContextManager[None]]
     durations_s: Sequence[float] = (0,)
     stops_node: bool = True
     has_victim: bool = True
+    is_partial: bool = False
+    """The victim is always the leader. Its node keeps running, but may transfer leadership."""
+    closes_port: bool = False
+    hangs_requests: bool = False
+
+    @property
+    def is_harmless(self) -> bool:
+        """Whether the leader must stay, and the victim must keep serving its clients."""
+        return not self.stops_node and not self.is_partial
 
 
 @contextlib.contextmanager
-def _signal_node(number: signal.Signals, lab: Settings, host: Host) -> Iterator[None]:
-    machine.execute(host, ["systemctl", "kill", f"--signal={number.name}", lab.layout.unit])
+def _signal_node(number: signal.Signals, target: Target) -> Iterator[None]:
+    machine.execute(target.victim, ["systemctl", "kill", f"--signal={number.name}", target.lab.layout.unit])
     yield
 
 
 @contextlib.contextmanager
-def _partition(lab: Settings, host: Host) -> Iterator[None]:
-    network.partition(lab, host, [])
+def _partition(target: Target) -> Iterator[None]:
+    network.partition(target.lab, target.victim, [])
     try:
         yield
     finally:
-        network.heal(lab, host)
+        network.heal(target.lab, target.victim)
 
 
 @contextlib.contextmanager
-def _reboot(lab: Settings, host: Host) -> Iterator[None]:
-    machine.shutdown(host, timeout=240)
+def _reboot(target: Target) -> Iterator[None]:
+    machine.shutdown(target.victim, timeout=240)
     yield
-    fleet.power_on(lab, [host])
+    fleet.power_on(target.lab, [target.victim])
 
 
 @contextlib.contextmanager
-def _reload_firewall(_lab: Settings, host: Host) -> Iterator[None]:
-    machine.execute(host, ["systemctl", "reload-or-restart", "nftables"])
+def _reload_firewall(target: Target) -> Iterator[None]:
+    machine.execute(target.victim, ["systemctl", "reload-or-restart", "nftables"])
     yield
 
+
+@contextlib.contextmanager
+def _restart_all(target: Target) -> Iterator[None]:
+    partial_faults.restart_nodes(target.lab, target.members)
+    yield
+
+
+def _hang_application(target: Target) -> contextlib.AbstractContextManager[None]:
+    return partial_faults.hang_application(target.lab, target.victim, target.members if execution.is_enabled() else ())
+
+
+_partial = functools.partial(Fault, durations_s=_PARTIAL_S, stops_node=False, is_partial=True)
 
 FAULTS = {
     "kill": Fault(functools.partial(_signal_node, signal.SIGKILL)),
     "stop": Fault(functools.partial(_signal_node, signal.SIGTERM)),
-    "power-loss": Fault(cut_power, (15, 80)),
+    "power-loss": Fault(lambda on: cut_power(on.lab, on.victim), (15, 80)),
     "partition": Fault(_partition, (15, 80)),
     "reboot": Fault(_reboot),
     "firewall-reload": Fault(_reload_firewall, stops_node=False),
-    "da-outage": Fault(lambda lab, _host: chain.da_paused(lab), (200,), stops_node=False, has_victim=False),
+    "da-outage": Fault(lambda on: chain.da_paused(on.lab), (200,), stops_node=False, has_victim=False),
+    "restart-all": Fault(_restart_all, has_victim=False),
+    "network-outage": Fault(lambda on: partial_faults.disconnect(on.lab, on.members), (5,), has_victim=False),
+    "closed-port": _partial(lambda on: partial_faults.close_port(on.victim, on.port, on.members), closes_port=True),
+    "closed-port-pair": _partial(
+        lambda on: partial_faults.close_port_between(on.victim, on.other, on.port), closes_port=True
+    ),
+    "broken-proxy": _partial(lambda on: partial_faults.break_proxy(on.lab, on.victim), hangs_requests=True),
+    "hung-application": _partial(_hang_application, hangs_requests=True),
 }
+
+
+def build_event(kind: str, target: Target, now: float) -> Event:
+    """Return the record of a fault that begins now. It tells the checks what the fault excuses."""
+    fault = FAULTS[kind]
+    # Followers that cannot connect to the leader's Raft port may replace it without a drain.
+    is_failure = fault.stops_node or target.purpose == "raft"
+    return Event(
+        f"{kind} ({target.purpose})" if target.purpose else kind,
+        now,
+        target.victim.name if fault.has_victim else "",
+        hits_leader=is_failure and (target.victim == target.leader or not fault.has_victim),
+        hangs_requests=fault.hangs_requests,
+        ended_at=now,
+    )
 
 
 def shuffle_forever(kinds: Sequence[str], rng: random.Random) -> Iterator[str]:

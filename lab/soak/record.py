@@ -17,6 +17,7 @@ class Event:
     began_at: float
     victim: str = ""
     hits_leader: bool = False
+    hangs_requests: bool = False
     ended_at: float = 0.0
     in_sync_at: float = 0.0
     healthy_at: float = 0.0

@@ -37,7 +37,7 @@ def format_table(record: Record) -> str:
 
 
 def _name(event: Event) -> str:
-    return f"{event.kind} of the leader" if event.hits_leader else event.kind
+    return f"{event.kind} of the leader" if event.hits_leader and event.victim else event.kind
 
 
 def _measure(record: Record, start: float, end: float) -> Cost:

@@ -6,17 +6,28 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+from unittest import mock
+
 import pytest
 
+from lab.soak import __main__ as soak
 from lab.soak.checks import find_problems
+from lab.soak.faults import FAULTS
 from lab.soak.record import Event, Record, Request, Usage
 from lab.soak.summary import format_table
 
 KILL = Event("kill", 100, "node-1", hits_leader=True, ended_at=100, healthy_at=130)
+HANG = Event("hung-application", 100, "node-1", hangs_requests=True, ended_at=250, healthy_at=280)
 
 
 def lost_at(at):
     return [Request(at, 0.01, None, is_lost=True)]
+
+
+def unserved(start, end, error="status 503"):
+    """Return a request a second. Those in the span fail, or are lost if they have no error."""
+    return [Request(at, 0, error, not error) if start <= at < end else Request(at, 0, None, False) for at in range(400)]
 
 
 def usage(memory_step, files_step, restart_every=100):
@@ -38,6 +49,17 @@ def usage(memory_step, files_step, restart_every=100):
         ({"alerts": {"EvnodeMemberDown": [120, 400]}}, "without a fault"),
         ({"block_times": [100, 170], "alerts": {"EvnodeNoBlock": [120]}}, None),
         ({"block_times": [100, 170], "alerts": {"EvnodeLeaderChanges": [120]}}, "no alert"),
+        ({"events": [HANG], "requests": [Request(110, 60, "status 504", is_lost=False)]}, None),
+        ({"events": [HANG], "requests": [Request(60, 60, "status 504", is_lost=False)]}, "no response"),
+        ({"events": [HANG], "requests": [Request(240, 60, "status 504", is_lost=False)]}, "no response"),
+        ({"events": [HANG], "requests": lost_at(100)}, "were lost"),
+        ({"requests": unserved(100, 215)}, None),
+        ({"requests": unserved(100, 250)}, "no page for 151 s"),
+        ({"requests": unserved(0, 150)}, "no service"),
+        ({"requests": unserved(250, 400)}, "no service"),
+        ({"requests": unserved(100, 250), "alerts": {"EvnodeProxyNotServing": [180]}}, None),
+        ({"requests": unserved(100, 250), "alerts": {"EvnodeLeaderChanges": [180]}}, "no service"),
+        ({"requests": unserved(100, 250), "alerts": {"EvnodeNoBlock": [120]}}, "no page for 130 s"),
         ({"usage": usage(1, 0)}, None),
         ({"usage": usage(0, 1)}, "files of watch grew"),
         ({"usage": usage(200, 0, restart_every=90)}, "memory_kib of watch grew"),
@@ -47,6 +69,42 @@ def usage(memory_step, files_step, restart_every=100):
 def test_problems(seen, problem):
     found = find_problems(Record(**{"is_evm": False, "events": [KILL], **seen}))
     assert [str(problem) in text for text in found] == ([True] if problem else [])
+
+
+def test_lost_transactions_are_no_service():
+    assert "no service" in find_problems(Record(False, [HANG], requests=unserved(100, 250, error=None)))[-1]
+
+
+@pytest.mark.parametrize(
+    ("arguments", "client", "excuses"),
+    [
+        ("kill --leader-share 1", "follower", {"loss", "election"}),
+        ("kill", "leader", {"election"}),
+        ("firewall-reload --leader-share 1", "leader", set()),
+        ("da-outage", "follower", set()),
+        ("restart-all", "leader", {"loss", "election"}),
+        ("network-outage", "leader", {"loss", "election"}),
+        ("closed-port", "follower", {"election"}),
+        ("closed-port-pair --ports raft", "follower", {"loss", "election"}),
+        ("broken-proxy", "follower", {"hang", "election"}),
+        ("hung-application", "follower", {"hang", "election"}),
+    ],
+)
+def test_where_the_client_is_and_what_a_fault_excuses(monkeypatch, arguments, client, excuses):
+    kind, hosts = arguments.split()[0], [SimpleNamespace(name="leader"), SimpleNamespace(name="follower")]
+    for name in ("EVNODE_BINARY", "DA_COMMAND"):
+        monkeypatch.setenv(name, "unused")
+    for name in ("Client", "Observer", "time"):
+        monkeypatch.setattr(soak, name, mock.Mock(**{"time.return_value": 0}))
+    monkeypatch.setattr(soak.power, "wait_for_leader", mock.Mock(side_effect=hosts))
+    monkeypatch.setitem(FAULTS, kind, FAULTS[kind]._replace(inject=mock.MagicMock()))
+    options = soak._parse(f"--once --minutes 0 --leader-share 0 --ports client --faults {arguments}".split())
+    record = Record(False)
+    soak.Soak(mock.MagicMock(**{"members.hosts": hosts}), record, options)._inject_faults()
+    (event,) = record.events
+    found = {"loss": event.hits_leader, "hang": event.hangs_requests, "election": not record.problems}
+    assert {name for name, is_excused in found.items() if is_excused} == excuses
+    assert soak.Client().move_to.call_args.args[0].name == client
 
 
 def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_repairs():
