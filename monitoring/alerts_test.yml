@@ -268,16 +268,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: evnode, instance: node-3}
             exp_annotations:
-              summary: "node-3 is not responding"
+              summary: "node-3 is not responding, or keeps restarting"
               runbook_url: docs/troubleshoot/alerts.md#evnodememberdown
-      - eval_time: 2m
+      - eval_time: 2m30s
         alertname: EvnodeMemberLags
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
             exp_annotations:
               summary: "node-2 is 50 blocks behind"
               runbook_url: docs/troubleshoot/alerts.md#evnodememberlags
-      - eval_time: 2m
+      - eval_time: 2m30s
         alertname: EvnodeClientLags
         exp_alerts:
           - exp_labels: {severity: ticket, chain_id: c, instance: node-2}
@@ -449,11 +449,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: ticket, job: evnode, evnode_chain: m, instance: m1}
             exp_annotations:
-              summary: "m1 is not responding"
+              summary: "m1 is not responding, or keeps restarting"
               runbook_url: docs/troubleshoot/alerts.md#evnodememberdown
           - exp_labels: {severity: ticket, job: evnode, evnode_chain: m, instance: m2}
             exp_annotations:
-              summary: "m2 is not responding"
+              summary: "m2 is not responding, or keeps restarting"
               runbook_url: docs/troubleshoot/alerts.md#evnodememberdown
       - {eval_time: 2m, alertname: EvnodeNoQuorum}
   - name: maintenance from 5m to 5h, with the host off from 10m, and a member that then never catches up
@@ -531,7 +531,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, evnode_chain: m, chain_id: m, instance: m1}
             exp_annotations:
-              summary: "The client proxy on m1 cannot deliver requests to the leader"
+              summary: "Requests through the client proxy on m1 get no answer"
               runbook_url: docs/troubleshoot/alerts.md#evnodeproxynotserving
       - {eval_time: 5m, alertname: EvnodeProxyNotServing}
   - name: no proxy can serve because all nodes are stopped
@@ -542,3 +542,43 @@ tests:
       - {series: 'evnode_ha_proxy_serving{evnode_chain="m", instance="m1"}', values: 0x10}
     alert_rule_test:
       - {eval_time: 2m, alertname: EvnodeProxyNotServing}
+  - name: a port is closed between two members until 5m
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_port_reachable{instance="m1", peer="m2", port="7676", purpose="p2p"}', values: 0x19 1x20}
+      - {series: 'evnode_ha_port_reachable{instance="m1", peer="m2", port="5001", purpose="raft"}', values: 1x40}
+      - {series: 'evnode_ha_port_reachable{instance="m1", peer="m3", port="7676", purpose="p2p"}', values: 1 0 0 stale}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: EvnodePortClosed
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: m1, peer: m2, port: "7676", purpose: p2p}
+            exp_annotations:
+              summary: "m1 cannot connect to port 7676 (p2p) of m2"
+              runbook_url: docs/troubleshoot/alerts.md#evnodeportclosed
+      - {eval_time: 7m, alertname: EvnodePortClosed}
+  - name: memory is short before each garbage collection on m1, always on m2, and only once on m3
+    interval: 1m
+    input_series:
+      - {series: 'evnode_ha_memory_anonymous_bytes{instance="m1"}', values: 4e9x12}
+      - {series: 'evnode_ha_memory_available_bytes{instance="m1"}', values: 9e8 2e9 9e8 2e9 9e8 2e9 9e8 2e9 9e8 2e9 9e8 2e9}
+      - {series: 'evnode_ha_memory_available_bytes{instance="m2"}', values: 104857600x12}
+      - {series: 'evnode_ha_memory_anonymous_bytes{instance="m3"}', values: 4e9x12}
+      - {series: 'evnode_ha_memory_available_bytes{instance="m3"}', values: 9e8x4 11e8x7}
+    alert_rule_test:
+      - {eval_time: 9m, alertname: EvnodeMemoryLow}
+      - eval_time: 11m
+        alertname: EvnodeMemoryLow
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: m1}
+            exp_annotations:
+              summary: >-
+                The node on m1 has 858.3MiB of memory left. Run
+                ansible-playbook evnode.sequencer_ha.restart -i inventory -e evnode_restart=all
+              runbook_url: docs/troubleshoot/alerts.md#evnodememorylow
+          - exp_labels: {severity: ticket, instance: m2}
+            exp_annotations:
+              summary: >-
+                The node on m2 has 100MiB of memory left. Run
+                ansible-playbook evnode.sequencer_ha.restart -i inventory -e evnode_restart=all
+              runbook_url: docs/troubleshoot/alerts.md#evnodememorylow

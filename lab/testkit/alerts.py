@@ -47,8 +47,11 @@ def configure(lab: Settings, directory: Path) -> Path:
     """Write the shipped configuration and alerts for a lab, with thresholds shortened to two seconds or ten blocks."""
     shipped = lab.checkout / "monitoring"
     rules = (shipped / "alerts.yml").read_text(encoding="utf-8")
-    rules = re.sub(r"for: \w+", "for: 2s", rules).replace("> 600", "> 10").replace("[2m]", "[15s]")
+    # A rule that holds its condition, here for 2 s, waits that much longer.
+    rules = re.sub(r"(:5s\]\)\s+for:) 2s", r"\1 4s", re.sub(r"for: \w+", "for: 2s", rules))
+    rules = rules.replace("> 600", "> 10").replace("[2m]", "[15s]")
     rules = rules.replace("interval: 5s", "interval: 1s").replace("offset 20s", "offset 10s")
+    rules = re.sub(r"\[\dm:5s\]", "[2s:1s]", rules.replace("[5m:5s]) > 12", "[10s:1s]) > 2"))
     (directory / "alerts.yml").write_text(rules, encoding="utf-8")
     text = (shipped / "prometheus.yml").read_text(encoding="utf-8").replace("interval: 5s", "interval: 1s")
     for host in lab.hosts:

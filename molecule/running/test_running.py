@@ -186,7 +186,7 @@ def test_alerts_fire_and_resolve(
         prometheus.wait(set(), maybe)
         isolated = next(host for host in lab.hosts if host.name not in history.leaders(lab))
         network.partition(lab, isolated, [host for host in lab.hosts if host != isolated])
-        prometheus.wait({"EvnodeMemberLags"}, [*maybe, "EvnodeNoMargin"])
+        prometheus.wait({"EvnodeMemberLags"}, [*maybe, "EvnodeNoMargin", "EvnodePortClosed"])
         network.set_cuts(lab, set())
         prometheus.wait(set(), FLAPPING_ALERTS)
     assert history.cluster_problems(lab, *last_block) == []
