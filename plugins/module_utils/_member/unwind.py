@@ -6,13 +6,14 @@
 
 from __future__ import annotations
 
-import contextlib
 import os
+import re
 import typing as t
 
 from .._node.client_flags import parse_flags
 from .._node.execution import ExecutionClient
 from .._system import files, journal, procfs, systemd, unit_writer
+from .._system.as_account import user_entry
 from .._system.errors import HaError
 from .._system.paths import MARK
 from .._system.process import Runner
@@ -26,28 +27,36 @@ from .member import Client, Member
 
 _RUNTIME_UNITS = TrustedPath("/run/systemd/system")
 _TIMEOUT_S = 150
-_STORAGE_FLAGS = ("datadir", "chain", "config", "db", "static-files", "storage", "log")
-"""The flags of ``reth node`` that ``reth stage unwind`` needs too, up to their first dot."""
+_STORAGE_FLAGS = ("datadir", "chain", "config", "db", "static-files", "log")
+"""The flags of ``reth node`` that ``reth stage unwind`` needs too, up to their first dot.
+
+Not ``--storage.v2``: the database records it, and it would take the subcommand as its value.
+"""
 _LIFECYCLE_SETTINGS = ("ExecCondition", "ExecStart", "ExecStop", "ExecReload", "Restart", "Watchdog", "PIDFile")
+
+
+class _Outcome(t.NamedTuple):
+    has_failed: bool
+    last_output: str
 
 
 def unwind_head(member: Member, client_unit: str, height: int, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
     """Stop node and client, remove the client's block ``height``, and start both. Raises HaError."""
-    client, service = Client(client_unit, member.profile["execution"]["eth_url"]), service_unit(UNWIND, member.unit)
+    client = Client(client_unit, member.profile["execution"]["eth_url"])
     text = _render_unit(client, build_command(_read_arguments(client, run), height - 1), run)
     journal.append(member.journal, member.run, "unwinding", {"height": height})
     try:
         pause.stop_with_client(member.unit, client, run=run)
-        # Only the result counts: the command also fails if reth had not written the block to disk.
-        with contextlib.suppress(systemd.UnitError):
-            _run_once(service, text, run)
+        outcome = _run_once(_name_unit(member, client), text, run)
         pause.start_client(client, run=run, clock=clock)
         head = ExecutionClient(client.url).block(None)["height"]
     finally:
         systemd.reset_failed(member.service, run=run)
         pause.resume(member.unit, client=client, run=run, clock=clock)
-    if head >= height:
-        raise HaError(f"reth has not removed it: {systemd.last_exit_summary(service, run=run)}")
+    # After a command that has failed halfway, reth starts one block lower and then restores the block. A head below
+    # that means that the command has failed because the newest blocks were never written to disk.
+    if head >= height or (outcome.has_failed and head == height - 1):
+        raise HaError(f"reth has not removed it: {outcome.last_output}")
     journal.append(member.journal, member.run, "unwound", {"height": height})
 
 
@@ -66,7 +75,38 @@ def _read_arguments(client: Client, run: Runner) -> list[str]:
     if binary.is_deleted:
         raise HaError(f"the binary of {client.service} was replaced, so that unit needs a restart first")
     name, *arguments = os.fsdecode(files.read_bytes(join(procfs.PROC, str(pid), "cmdline")) or b"")[:-1].split("\0")
+    _require_unit_account(client, pid, run)  # last, because a process that is just starting may still drop root
     return [name if os.path.isabs(name) else binary.reported_path, *arguments]
+
+
+def _require_unit_account(client: Client, pid: int, run: Runner) -> None:
+    """Refuse a unit that switches accounts in its command. What else that command restricts cannot be reproduced."""
+    process = procfs.credentials(pid)
+    if process is None:
+        raise HaError(f"{client.service} is not running")
+    unit = systemd.show(client.service, ["User", "UID"], run=run)
+    try:
+        uid = str(user_entry(unit["User"] or "0").pw_uid)
+    except KeyError:  # a dynamic user, or a number without an account
+        uid = unit["UID"]
+    if uid != str(process.uid):
+        raise HaError(
+            f"it cannot be removed as the client's account: the client runs as UID {process.uid}, but "
+            f"{client.service} starts its commands as UID {uid}. For future repairs, set User= in that unit"
+        )
+
+
+def _name_unit(member: Member, client: Client) -> str:
+    """Return a name with the instance of the client's unit, to which its settings may refer as ``%i``."""
+    _prefix, at, instance = client.unit.partition("@")
+    return service_unit(UNWIND, f"{member.unit.replace('@', '-')}{at}{instance}")
+
+
+def _expand_unit_name(value: str, client: Client) -> str:
+    """Replace the specifiers for the name of the client's unit."""
+    prefix = client.unit.partition("@")[0]
+    names = {"%n": client.service, "%N": client.unit, "%p": prefix, "%j": prefix.rpartition("-")[2]}
+    return re.sub("%.", lambda specifier: names.get(specifier[0], specifier[0]), value)
 
 
 def _render_unit(client: Client, command: t.Sequence[str], run: Runner) -> str:
@@ -75,7 +115,7 @@ def _render_unit(client: Client, command: t.Sequence[str], run: Runner) -> str:
     if source.rc != 0:
         raise HaError(f"the files of {client.service} cannot be read")
     settings: list[tuple[str, unit_writer.Value]] = [
-        (name, unit_writer.Verbatim(value))
+        (name, unit_writer.Verbatim(_expand_unit_name(value, client)))
         for name, value in service_settings(source.stdout)
         if not name.startswith(_LIFECYCLE_SETTINGS)
     ]
@@ -95,12 +135,17 @@ def _render_unit(client: Client, command: t.Sequence[str], run: Runner) -> str:
     )
 
 
-def _run_once(service: str, text: str, run: Runner) -> None:
+def _run_once(service: str, text: str, run: Runner) -> _Outcome:
     path = join(_RUNTIME_UNITS, service)
     files.write_atomic(path, text.encode(), mode=0o600)  # the client's variables may be secret
     try:
         systemd.daemon_reload(run=run)
         systemd.start(service, timeout=_TIMEOUT_S + 10, run=run)
+    except systemd.UnitError:
+        # Read before the unit is removed, because its variables are masked in the output.
+        return _Outcome(has_failed=True, last_output=systemd.last_exit_summary(service, run=run))
+    else:
+        return _Outcome(has_failed=False, last_output=systemd.last_exit_summary(service, run=run))
     finally:
         files.remove_files([path])
         systemd.reset_failed(service, run=run)
