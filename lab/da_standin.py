@@ -56,6 +56,7 @@ class NodeState:
     """None: authentication is off, as with `--rpc.skip-auth`."""
     tail: int = 1
     submissions: int = 0
+    max_request_bytes: int | None = None
 
 
 @dataclasses.dataclass
@@ -113,6 +114,11 @@ class StandinDa:
         """Refuse heights below this one, as a node does that has pruned them."""
         with self.state() as state:
             state.nodes[node].tail = height
+
+    def limit_requests(self, max_bytes: int | None, node: str = SHARED) -> None:
+        """Refuse larger requests with status 413, as a proxy in front of the node does."""
+        with self.state() as state:
+            state.nodes[node].max_request_bytes = max_bytes
 
     def head(self) -> int:
         with self.state() as state:
@@ -228,9 +234,11 @@ def _handler(da: StandinDa, node: str) -> type[BaseHTTPRequestHandler]:
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             token = self.headers.get("Authorization", "").removeprefix("Bearer ")
             with da.state() as state:
-                tokens = state.nodes[node].tokens
+                tokens, max_bytes = state.nodes[node].tokens, state.nodes[node].max_request_bytes
             granted = "write" if tokens is None else tokens.get(token)
-            if token and granted is None:
+            if max_bytes is not None and len(body) > max_bytes:
+                self._respond(413)
+            elif token and granted is None:
                 self._respond(401)
             elif self.headers.get("Upgrade", "").lower() == "websocket":
                 self._accept_websocket()

@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -76,12 +77,27 @@ def test_the_remedies_lead_to_a_cluster_that_publishes(controller: Controller, m
         members.set(name, "da.auth_token", da.new_token(name))
     da.set_balance(DEFAULT_BALANCE, "node-3")
     members.set("node-3", "da.start_height", OLDEST_DA_HEIGHT)
+    members.set("node-2", "da.address", da.url("node-2"))
+    da.limit_requests(1 << 20, "node-2")
     outcome = controller.run("migrate")
-    assert outcome.code == 0 and "[da-" not in outcome.text, outcome.errors()
+    assert outcome.code == 0, outcome.errors()
+    assert set(re.findall(r"node-\d \[da-.*?\]|\[da-.*?\]", outcome.text)) == {"node-2 [da-request-size]"}, (
+        outcome.tail()
+    )
     health = controller.report()["health"]
     assert health["state"] == "healthy", health
     assert all(row["da_access"] == "ok" and row["da_included"] for row in health["members"]), health
     assert da.submissions("node-1")
+
+
+def test_restart_turns_polling_on_once_the_size_limit_is_raised(controller: Controller, members: Members) -> None:
+    arguments = ("--tags", "restart", "-e", "evnode_restart=node-2")
+    outcome = controller.run("restart-limited", *arguments, "--check")
+    assert "node-2: [da-request-size]" in outcome.text and "off -> on" not in outcome.text, outcome.tail()
+    members.da.limit_requests(None, "node-2")
+    outcome = controller.run("restart-polling", *arguments)
+    assert outcome.code == 0 and "node-2: DA polling: off -> on" in outcome.text, outcome.tail()
+    assert "[da-request-size]" not in outcome.text
 
 
 def test_a_revoked_token_shows_in_status_and_fires_an_alert(

@@ -16,7 +16,7 @@ from ..module_utils._member.member import profile_of
 from ..module_utils._node.da_client import DaSettings
 from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import call, secrets_hidden
-from ..plugin_utils._config.sources import desired_settings, desired_variables, rollback_settings
+from ..plugin_utils._config.sources import desired_settings, desired_variables, polling_state, rollback_settings
 from ..plugin_utils._run.run import Run
 
 _RETURNED = ("access", "current_access", "progress", "submission")
@@ -33,6 +33,10 @@ class ActionModule(ActionBase):
         with secrets_hidden(run):
             if mode := arguments.get("mode"):
                 arguments = {**_probe_arguments(run, name, mode), **arguments}
+            if mode == Mode.RAFT:
+                # Part of the result, because a membership change removes the member's records later in the run.
+                result["polling"] = polling_state(run, name)
+                arguments["test_size"] = result["polling"] != "off"
             arguments.setdefault("rpc_address", _rpc_address(run, name))
             answer = call(self, "da_info", arguments, variables)
         # Not the invocation, which holds the token.

@@ -21,7 +21,8 @@ options:
   mode:
     description:
       - Test the configuration with which this host's node would start in this mode. The action plugin derives
-        O(settings), O(service) and O(start_height) from it, after the sequencer's configuration has been read.
+        O(settings), O(service), O(start_height) and O(test_size) from it, after the sequencer's configuration has been
+        read.
     type: str
     choices: [raft, single]
   settings:
@@ -38,6 +39,10 @@ options:
   start_height:
     description: A DA height that the DA node has to serve. If set, the WebSocket handshake is tested too.
     type: int
+  test_size:
+    description: Also send a read call that is as large as the largest submission.
+    type: bool
+    default: false
   rpc_address:
     description: RPC address of this host's node, as C(host:port). By default, the one that discovery has read.
     type: str
@@ -67,12 +72,17 @@ access:
     - As far as they could be read, C(network) is the DA chain ID, C(account) the DA node's default account, C(payer)
       the paying account with the lowest C(balance) in utia, and C(tail) the oldest height that the DA node serves.
     - C(start_served) and C(websocket) are the results for O(start_height).
+    - C(large_request_status) is the HTTP status for O(test_size), if there was a response.
   returned: if O(mode) or O(settings) is set
   type: dict
 current_access:
   description: The same as RV(access), for the member's configuration on disk.
   returned: if O(unit) is set and the test of O(settings) has failed
   type: dict
+polling:
+  description: V(on) if the member already polls its DA node, V(wanted) if it should, and otherwise V(off).
+  returned: if O(mode=raft)
+  type: str
 progress:
   description:
     - The node's C(height), and the heights up to which blocks were C(submitted) and C(included).
@@ -107,6 +117,7 @@ def main() -> None:
             "service": {"type": "str"},
             "unit": {"type": "str"},
             "start_height": {"type": "int"},
+            "test_size": {"type": "bool", "default": False},
             "rpc_address": {"type": "str"},
             "submission_timeout": {"type": "float"},
         },
@@ -120,7 +131,9 @@ def main() -> None:
     if params["settings"]:
         # One opaque string: Ansible would mask each value of a no_log dictionary in the result, such as an account.
         settings = DaSettings(**json.loads(base64.b64decode(params["settings"])))
-        result["access"] = probe_unprivileged(settings, params["service"], params["start_height"])
+        result["access"] = probe_unprivileged(
+            settings, params["service"], params["start_height"], tests_size=params["test_size"]
+        )
         if params["unit"] and result["access"]["result"] != OK:
             result["current_access"] = probe_member(params["unit"])
     if params["rpc_address"]:

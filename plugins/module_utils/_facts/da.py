@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import functools
 import os
 import typing as t
 
@@ -53,20 +54,20 @@ def probe_member(unit: str) -> dict[str, t.Any]:
 
 
 def probe_unprivileged(
-    settings: da_client.DaSettings, unit: str | None, start_height: int | None = None
+    settings: da_client.DaSettings, unit: str | None, start_height: int | None = None, *, tests_size: bool = False
 ) -> dict[str, t.Any]:
     """Probe the DA node as the account of a unit, or as nobody if this host has no such unit or it runs as root.
 
     The address and the token come from the sequencer's evnode.yaml, which its account may be able to write. As root,
     the request would reach services that a firewall reserves for root.
     """
+    probe = functools.partial(da_client.probe, settings, start_height=start_height, tests_size=tests_size)
     if os.geteuid() != 0:
-        return da_client.probe(settings, start_height=start_height)
+        return probe()
+    timeout = _PROBE_TIMEOUT_S + (da_client.LARGE_REQUEST_TIMEOUT_S if tests_size else 0)
     try:
         account = unit_account(unit) if unit else NOBODY
-        return request_unprivileged(
-            account, lambda: da_client.probe(settings, start_height=start_height), _PROBE_TIMEOUT_S
-        )
+        return request_unprivileged(account, probe, timeout)
     except (HaError, OSError) as exc:
         return da_client.unchecked(f"the test could not run as the node's account ({exc})")
 

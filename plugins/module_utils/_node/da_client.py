@@ -21,7 +21,7 @@ from .._system.errors import HaError, printable
 from .._system.host_port import join_address
 from .._system.json_text import parse_json
 from . import http_client
-from .da_polling import is_polling
+from .da_polling import is_polling, without_polling
 from .egress_proxy import select_proxy
 from .flags import HIDDEN
 
@@ -35,6 +35,10 @@ CANNOT_SUBMIT = "cannot submit"
 
 MIN_BALANCE_UTIA = 1000
 """Roughly the fee of a small submission. An account that has run dry keeps a remainder below its last fee."""
+
+LARGE_REQUEST_MB = 10
+"""ev-node submits up to 5 MiB at once, which nearly doubles as JSON if the blobs are small. Celestia accepts 16 MiB."""
+LARGE_REQUEST_TIMEOUT_S = 30.0
 
 # Celestia serves JSON-RPC by POST on the same URL as its WebSocket.
 _HTTP_SCHEMES = {"http": "http", "https": "https", "ws": "http", "wss": "https"}
@@ -114,6 +118,7 @@ class _Client:
         if url.scheme not in _HTTP_SCHEMES or not url.hostname:
             raise _ProbeError(CANNOT_SUBMIT, "da.address is not an http://, https://, ws:// or wss:// URL with a host")
         self.node = printable(join_address(url.hostname, port))
+        self.has_responded = False
         self._token = settings.token
         secrets = [settings.token.strip(), url.username, url.password, url.query, *url.path.split("/")]
         proxy = None
@@ -149,6 +154,11 @@ class _Client:
     def accepts_websocket(self) -> bool:
         return self._request(None, _WEBSOCKET_HANDSHAKE).status == 101
 
+    def send_large_request(self) -> int:
+        """Return the HTTP status of a read call that is as large as the largest submission."""
+        body = {"jsonrpc": "2.0", "id": 1, "method": "header.NetworkHead", "params": []}
+        return self._request({**body, "padding": "0" * (LARGE_REQUEST_MB * 10**6)}, {}).status
+
     def mask(self, text: str) -> str:
         """Return a text from the DA node as one line without secrets, which a server may echo."""
         for secret in reversed(self._secrets):
@@ -161,13 +171,15 @@ class _Client:
             raise _ProbeError(TOKEN_REJECTED, "the token contains a line break or another invalid character")
         authorization = {"Authorization": f"Bearer {self._token}"} if self._token else {}
         try:
-            return self._server.request(json_body=body, headers={**headers, **authorization})
+            reply = self._server.request(json_body=body, headers={**headers, **authorization})
         except http_client.HttpError as exc:
             # A server that closes the connection, or speaks another protocol, is reachable.
             is_reachable = exc.kind == "empty" or (exc.kind == "bad_answer" and not isinstance(exc.__cause__, OSError))
             if is_reachable:
                 raise _ProbeError(UNCHECKED, "it did not return a valid HTTP response") from None
             raise _ProbeError(UNREACHABLE, self.mask(exc.reason)) from None
+        self.has_responded = True
+        return reply
 
 
 def describe_node(settings: DaSettings) -> str:
@@ -186,12 +198,16 @@ def call(settings: DaSettings, method: str, *params: object, timeout: float | No
         raise DaError(f"{method} failed: {exc.reason}") from None
 
 
-def probe(settings: DaSettings, *, start_height: int | None = None) -> dict[str, t.Any]:
+def probe(settings: DaSettings, *, start_height: int | None = None, tests_size: bool = False) -> dict[str, t.Any]:
     """Return whether a member with these settings could publish, as ``result`` and ``reason``. Never raises.
 
     With ``start_height``, also test whether a follower could read the DA layer from that height on.
+    With ``tests_size``, also send a large request: a node that polls submits over HTTP, where proxies limit the size.
     """
     access: dict[str, t.Any] = {"node": "", "result": OK, "reason": "", "has_token": bool(settings.token)}
+    if not settings.token and without_polling(settings.address) != settings.address:
+        access["sends_polling_user"] = True
+    client = None
     try:
         client = _Client(settings)
         access["node"] = client.node
@@ -209,6 +225,9 @@ def probe(settings: DaSettings, *, start_height: int | None = None) -> dict[str,
         access.update(result=exc.result, reason=exc.reason)
     except (AttributeError, KeyError, TypeError, ValueError):
         access.update(result=UNCHECKED, reason="its responses are not in Celestia's format")
+    if tests_size and client and client.has_responded:
+        with contextlib.suppress(_ProbeError):
+            access["large_request_status"] = _Client(settings, LARGE_REQUEST_TIMEOUT_S).send_large_request()
     return access
 
 

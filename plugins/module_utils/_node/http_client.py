@@ -31,6 +31,7 @@ from .flags import mask_setting as without_secrets
 MAX_BYTES = 32 << 20
 """Maximum size of a reply, including headers. A block of 20 MB is 27 MB of JSON."""
 _CHUNK_BYTES = 1 << 16
+_UPLOAD_SHARE = 0.8
 
 
 class HttpError(HaError):
@@ -181,8 +182,15 @@ class _Stream(io.RawIOBase):
         self._sock, self._deadline, self._remaining_bytes = sock, deadline, max_bytes
 
     def sendall(self, data: bytes) -> None:
-        self._sock.settimeout(_remaining_s(self._deadline))
-        self._sock.sendall(data)
+        if len(data) <= _CHUNK_BYTES:
+            self._sock.settimeout(_remaining_s(self._deadline))
+            self._sock.sendall(data)
+            return
+        # A server may refuse a large body, and then close the connection or stop reading. Leave time to read that
+        # reply. If there is none, the read fails.
+        self._sock.settimeout(_UPLOAD_SHARE * _remaining_s(self._deadline))
+        with contextlib.suppress(OSError):
+            self._sock.sendall(data)
 
     def makefile(self, *_mode: t.Any) -> io.BufferedReader:
         return io.BufferedReader(self, _CHUNK_BYTES)

@@ -20,6 +20,7 @@ class DaAccess(_DaAccessRequired, total=False):
 
     ``account`` is the DA node's default account, and ``payer`` the paying account with the lowest ``balance``.
     ``start_served`` is missing if it is unknown. ``tail`` is the oldest height that the DA node serves.
+    ``large_request_status`` is the HTTP status of the request size test, if that got a response.
     """
 
     has_token: bool
@@ -34,6 +35,8 @@ class DaAccess(_DaAccessRequired, total=False):
     start_error: str
     tail: int
     websocket: bool
+    large_request_status: int
+    sends_polling_user: bool
 
 
 class DaProgress(t.TypedDict):
@@ -65,9 +68,13 @@ class DaStatus(DaProgress, total=False):
 
 
 class DaReading(t.TypedDict, total=False):
-    """The result of da_info. ``msg`` says why there is no ``access``."""
+    """The result of da_info. ``msg`` says why there is no ``access``.
+
+    ``polling`` is added on the controller: whether the member has polled before this run, or only should.
+    """
 
     access: DaAccess
     current_access: DaAccess
     progress: DaStatus
+    polling: t.Literal["on", "wanted", "off"]
     msg: str

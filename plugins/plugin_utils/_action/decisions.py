@@ -13,6 +13,7 @@ from ...module_utils._system.errors import HaError
 from .._clients.path import require_client_path
 from .._config.changes import check_config, check_rollback_config, report_restarts
 from .._discovery.chain import describe_chain
+from .._health.da_request_size import report_request_size
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
 from .._operations.backup import backup_member
@@ -81,6 +82,7 @@ _DECLARED = (
     Decision(
         recover_from_outage, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]
     ),
+    Decision(report_request_size, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_DA_ACCESS]),
     Decision(
         report_restarts, [Result.NODE_CONFIG_CHECKED, Result.NODE_CONFIG_REREAD], config_from=Result.NODE_CONFIG_REREAD
     ),

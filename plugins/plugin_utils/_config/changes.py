@@ -18,7 +18,7 @@ from .._run.registered import Result
 from .._run.run import Run
 from . import sources
 from .compare import ConfigState, config_state, rollback_changes
-from .da_polling import wants_polling
+from .da_polling import find_size_test, is_size_limited, wants_polling
 from .dependencies import find_refused_changes
 from .desired import Applied, carried_overrides
 from .file_set import has_outdated_timings
@@ -252,13 +252,15 @@ def _earlier_version_note(run: Run) -> list[str]:
 
 def _polling_note(run: Run, states: Mapping[str, ConfigState]) -> list[str]:
     original = _find_original(run)
-    if not original:
+    if not original or "restart" in run.tags.selected:
         return []
-    inputs = {name: sources.inputs_of(run, name, original) for name in states}
+    # The request size test has its own warning.
+    names = [name for name in states if not is_size_limited(find_size_test(run, name) or {})]
+    inputs = {name: sources.inputs_of(run, name, original) for name in names}
     waiting = [name for name, each in inputs.items() if not each.polls_da and wants_polling(run, original, each)]
     note = (
         f"DA polling, which keeps DA-included heights from freezing, is not on yet for {', '.join(waiting)}. To turn "
-        f"it on with a rolling restart, run: {typed_command('restart')}"
+        f"it on with a rolling restart, if the DA address accepts large requests, run: {typed_command('restart')}"
     )
     return [note] if waiting else []
 

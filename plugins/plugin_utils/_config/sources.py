@@ -15,12 +15,12 @@ import base64
 import typing as t
 from collections.abc import Mapping
 
-from ...module_utils._node.da_polling import with_polling
+from ...module_utils._node.da_polling import is_polling, with_polling
 from ...module_utils._types.config import OnDisk
 from ...module_utils._types.mode import Mode
 from .._run.registered import Result
 from .._run.run import Run
-from .da_polling import waits_for_restart, wants_polling
+from .da_polling import has_polled, may_poll, wants_polling
 from .desired import Inputs, desired, last_applied, single_arguments, single_yaml
 from .member_files import read_arguments
 from .original import Original, OriginalError, has_own_unit, of_cluster, without_generated
@@ -139,11 +139,28 @@ def inputs_of(run: Run, name: str, original: Original, *, is_invalid: bool = Fal
     readings = cluster_readings(run)
     # A rollback continues if the check itself has failed.
     if not (is_invalid or checked.get("invalid") or checked.get("failed")):
-        on_disk = readings.get(name)
-        polls_da = not waits_for_restart(run, on_disk) and wants_polling(run, original, inputs, on_disk)
-        return inputs._replace(polls_da=polls_da)
+        on_disk = _reading_in_cluster(run, name)
+        is_wanted = wants_polling(run, original, inputs, on_disk)
+        return inputs._replace(polls_da=is_wanted and may_poll(run, name, on_disk))
     # A host that is not a member yet gets the settings of one that is.
     return last_applied(original, readings.get(name) or readings.get(run.sequencer), inputs)
+
+
+def _reading_in_cluster(run: Run, name: str) -> OnDisk | None:
+    """Return the reading of a member, or of a host that has yet to join; None while a single sequencer runs."""
+    members, on_disk = cluster_readings(run), readings_of(run).get(name)
+    if members and on_disk and on_disk["mode"] == Mode.FOLLOWER:
+        return on_disk
+    return members.get(name)
+
+
+def polling_state(run: Run, name: str) -> t.Literal["on", "wanted", "off"]:
+    """Return whether a member polls its DA node whatever the request size test shows, or if it passes, or not."""
+    original, on_disk = original_of(run), _reading_in_cluster(run, name)
+    inputs = inputs_of(run, name, original)
+    if wants_polling(run, original, inputs, on_disk):
+        return "on" if has_polled(on_disk) else "wanted"
+    return "on" if is_polling(str(desired_settings(run, name).get("da.address"))) else "off"
 
 
 def desired_settings(run: Run, name: str) -> dict[str, object]:

@@ -78,6 +78,12 @@ def access_problem(
     node, reason = f"DA node at {access['node']}", access["reason"]
     new_token = f"on that DA node (celestia light auth write), and set it as da.auth_token {where}"
     rejects = "rejects da.auth_token" if access.get("has_token") else "needs a token, but da.auth_token is not set"
+    token_remedy = f"create a token {new_token}"
+    if access.get("sends_polling_user"):
+        token_remedy += (
+            ". If this address has worked without one, it rejects the user name that selects DA polling: set "
+            "evnode_da_polling: false instead"
+        )
     problems = {
         da_client.UNREACHABLE: (
             DA_UNREACHABLE,
@@ -87,7 +93,7 @@ def access_problem(
         da_client.TOKEN_REJECTED: (
             DA_TOKEN_REJECTED,
             f"The {node} {rejects} ({reason})",
-            f"create a token {new_token}",
+            token_remedy,
         ),
         da_client.READ_ONLY: (
             DA_READ_ONLY,

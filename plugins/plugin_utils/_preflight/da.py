@@ -13,6 +13,7 @@ from ...module_utils._types.da import DaAccess, DaProgress
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
 from .._findings.typed_command import typed_command
 from .._health.da_access import DA_ACCESS, MANUAL, access_problem, unchecked
+from .._health.da_request_size import check_request_size
 from .evidence import DA, Evidence
 
 _FROZEN = "would never advance, so it could not prune blocks"
@@ -65,6 +66,8 @@ def check_da(evidence: Evidence) -> Iterator[Finding]:
             continue
         if "access" in reading:
             yield from _check_member(evidence, name, reading["access"])
+            if finding := check_request_size(name, reading, is_migrated=evidence.migrated):
+                yield finding
         elif reading.get("msg"):
             yield unchecked(name, reading["msg"])
 

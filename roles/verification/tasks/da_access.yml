@@ -1,5 +1,4 @@
 ---
-# A member that restarts with a token that its DA node refuses would stop publishing as soon as it leads.
 - name: Test the DA address and token in the inventory
   evnode.sequencer_ha.da_info:
     mode: raft
@@ -9,7 +8,14 @@
   ignore_errors: true # the health of the chain reports a member whose access is unknown
   when: not discovery_self.unreachable | default(false)
 
-- name: Check that the DA nodes accept the settings in the inventory
+- name: Evaluate the DA request size test
   evnode.sequencer_ha.decide:
-    about: require_da_access
+    about: report_request_size
   run_once: true
+  register: verification_da_size
+
+- name: Warn of a DA request size limit
+  ansible.builtin.debug:
+    msg: "{{ verification_da_size.lines }}"
+  run_once: true
+  when: verification_da_size.lines | length > 0

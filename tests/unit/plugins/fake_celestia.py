@@ -25,6 +25,9 @@ class FakeCelestia:
         self.overrides: dict[str, object] = {}
         self.balances = {"celestia1own": 5_000_000}
         self.has_websocket = True
+        self.max_request_bytes = 16 << 20
+        self.largest_request_bytes = 0
+        self.refuse: t.Callable[[BaseHTTPRequestHandler], object] = lambda handler: handler.send_error(413)
         node = self
 
         class Handler(BaseHTTPRequestHandler):
@@ -32,7 +35,12 @@ class FakeCelestia:
                 self._send(101 if node.has_websocket and self.headers["Upgrade"] == "websocket" else 400)
 
             def do_POST(self) -> None:
-                call = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                size = int(self.headers["Content-Length"])
+                node.largest_request_bytes = max(size, node.largest_request_bytes)
+                if size > node.max_request_bytes:
+                    node.refuse(self)  # like a proxy, without reading the body
+                    return
+                call = json.loads(self.rfile.read(size))
                 token = (self.headers["Authorization"] or "").removeprefix("Bearer ")
                 if token not in (TOKEN, "read", ""):
                     self._send(401)

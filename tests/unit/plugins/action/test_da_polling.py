@@ -10,10 +10,11 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import sources
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import da_polling, sources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.changes import config_states
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.member_files import redacted
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original, without_generated
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da_request_size import report_request_size
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
 from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, Cluster
 
@@ -68,6 +69,7 @@ def test_a_restore_from_a_members_files_does_not_poll() -> None:
     [
         ([], {"evnode_da_polling": False}),
         (["--evnode.da.forced_inclusion_namespace=forced"], {}),
+        (["--evnode.da.address=http://da/?a=b&token=key"], {"evnode_config_overrides": {"da.auth_token": ""}}),
         (["--evnode.da.address=wss://da/key"], {}),
         ([], {"evnode_config_overrides": {"da.address": "https://user:password@da"}}),
     ],
@@ -95,3 +97,93 @@ def test_an_existing_cluster_starts_to_poll_with_restart_only_and_can_stop_again
 def test_a_vaulted_address_stays_masked_in_a_diff() -> None:
     text = "da:\n  address: https://evnode-poll@da.example/the-key\n"
     assert "the-key" not in redacted(text, Hider(["https://da.example/the-key"]))
+
+
+def test_a_token_in_the_address_allows_polling_beside_an_auth_token() -> None:
+    assert polling(migrated([*ARGUMENTS, "--evnode.da.address=http://da/?token=key"])) == ["m1", "m2", "m3"]
+
+
+def test_a_token_address_that_is_already_polled_stays_so_until_it_changes(monkeypatch: pytest.MonkeyPatch) -> None:
+    with monkeypatch.context() as earlier_release:
+        earlier_release.setattr(da_polling, "_has_token_in_query", lambda _address: False)
+        cluster = migrated(evnode_config_overrides={"da.address": "http://da/?token=key", "da.auth_token": ""})
+    cluster.apply(restarts_leader=True)
+    assert polling(cluster) == ["m1", "m2", "m3"]
+    cluster.set(evnode_config_overrides={"da.address": "http://other/?token=key", "da.auth_token": ""})
+    cluster.apply(restarts_leader=True)
+    assert polling(cluster) == []
+
+
+class ProxiedCluster(Cluster):
+    """A proxy answers the request size test with ``status``, in the runs that make that test."""
+
+    def __init__(self, status: int | None) -> None:
+        super().__init__()
+        self.can_poll_da, self.status = True, status
+
+    def read(self, state: str = "cluster") -> None:
+        super().read(state)
+        if state == "cluster" and not {"restart", "preflight"} & {*self.tags}:
+            return
+        variable = "verification_da_access" if "restart" in self.tags else "preflight_da"
+        access = {"node": "da:7980", "large_request_status": self.status}
+        for name, registered in self.registered.items():
+            registered[variable] = {"access": access, "polling": sources.polling_state(self.inventory(), name)}
+
+    def restart(self, status: int | None) -> str:
+        self.tags, self.status = ["restart"], status
+        shown = self.apply(restarts_leader=True)
+        return "\n".join([*report_request_size(self.inventory())["lines"], shown])
+
+
+@pytest.mark.parametrize("status", [413, 200])
+@pytest.mark.parametrize("tags", [[], ["config"], ["finalize"], ["preflight", "finalize"], ["status"]])
+def test_after_a_refused_request_no_run_but_restart_changes_anything(tags: list[str], status: int) -> None:
+    cluster = ProxiedCluster(413)
+    before = [dict(host.files) for host in cluster.migrate().hosts.values()]
+    cluster.tags, cluster.status = tags, status
+    assert cluster.apply().startswith("The configuration of m1, m2, m3 matches the inventory.")
+    assert polling(cluster) == [] and [host.files for host in cluster.hosts.values()] == before
+
+
+@pytest.mark.parametrize(
+    ("status", "reason"), [(413, "client_max_body_size 16m;"), (502, "502"), (None, "no response")]
+)
+def test_restart_turns_polling_on_only_once_the_request_passes(status: int | None, reason: str) -> None:
+    cluster = ProxiedCluster(413)
+    cluster.migrate()
+    shown = cluster.restart(status)
+    assert polling(cluster) == [] and reason in shown and shown.count("DA polling") == 1
+    shown = cluster.restart(200)
+    assert polling(cluster) == ["m1", "m2", "m3"] and "off -> on" in shown and "WARNING" not in shown
+
+
+def test_a_cluster_that_polls_keeps_polling_with_a_warning() -> None:
+    cluster = ProxiedCluster(200)
+    cluster.migrate()
+    shown = cluster.restart(413)
+    assert "m1, m2, m3: [da-request-size]" in shown and "stops publishing" in shown
+    assert polling(cluster) == ["m1", "m2", "m3"]
+
+
+@pytest.mark.parametrize(("first_status", "count"), [(200, 3), (413, 0)])
+def test_a_membership_change_behind_a_limit_keeps_polling_as_it_is(first_status: int, count: int) -> None:
+    cluster = ProxiedCluster(first_status)
+    cluster.migrate()
+    cluster.status = 413
+    cluster.rollback("regroup")
+    tests = {name: registered["preflight_da"] for name, registered in cluster.registered.items()}
+    cluster.read("single")  # discovery runs again, and preflight does not
+    for name, test in tests.items():
+        cluster.registered[name]["preflight_da"] = test
+    cluster.stage()
+    cluster.cut_over()
+    assert len(polling(cluster)) == count
+
+
+def test_a_member_that_joins_later_does_not_poll_behind_a_limit() -> None:
+    cluster = ProxiedCluster(413).migrate()
+    cluster.replace("m2")
+    cluster.hosts["m3"].start("follower")  # it has missed the cutover
+    cluster.apply()
+    assert polling(cluster) == [] and POLLING not in cluster.hosts["m3"].snapshot("raft").yaml

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import json
 import socket
+import threading
 import typing as t
 from collections.abc import Callable, Iterator
 
@@ -130,3 +131,44 @@ def test_secrets_that_the_server_echoes_are_masked(celestia: FakeCelestia) -> No
     celestia.overrides["blob.Submit"] = RpcFailure(f"quota of {TOKEN} for /v1/key-in-path and a-password\nis used up")
     access: dict[str, t.Any] = probe(DaSettings(f"http://me:a-password@{celestia.address}/v1/key-in-path", TOKEN))
     assert access["reason"] == "quota of <hidden> for /v1/<hidden> and <hidden> is used up"
+
+
+def test_the_size_is_tested_only_on_request_and_with_a_read_call(celestia: FakeCelestia) -> None:
+    probe(DaSettings(celestia.url, TOKEN), start_height=50)
+    assert celestia.largest_request_bytes < 1000
+    assert probe(DaSettings(celestia.url, TOKEN), tests_size=True)["large_request_status"] == 200
+    assert celestia.largest_request_bytes > 10**7 and celestia.calls[-1] == ("header.NetworkHead", [])
+
+
+@pytest.mark.parametrize(("account", "result"), [("celestia1own", "ok"), (RpcFailure("not found"), "unchecked")])
+def test_a_refusal_is_read_although_the_upload_fails(celestia: FakeCelestia, account: object, result: str) -> None:
+    celestia.max_request_bytes, celestia.overrides["state.AccountAddress"] = 1 << 20, account
+    access = probe(DaSettings(celestia.url, TOKEN), tests_size=True)
+    assert (access["result"], access["large_request_status"]) == (result, 413)
+
+
+def test_a_refusal_is_read_although_the_upload_stalls(celestia: FakeCelestia, monkeypatch: pytest.MonkeyPatch) -> None:
+    finished = threading.Event()
+
+    def refuse_and_stall(handler: t.Any) -> None:
+        handler.send_error(413)
+        finished.wait()
+
+    monkeypatch.setattr(da_client.http_client, "_UPLOAD_SHARE", 0.01)
+    celestia.max_request_bytes, celestia.refuse = 1 << 20, refuse_and_stall
+    access = probe(DaSettings(celestia.url, TOKEN), tests_size=True)
+    finished.set()
+    assert access["large_request_status"] == 413
+
+
+def test_a_dropped_large_request_does_not_change_the_result(celestia: FakeCelestia) -> None:
+    celestia.max_request_bytes, celestia.refuse = 1 << 20, lambda _handler: None
+    access = probe(DaSettings(celestia.url, TOKEN), tests_size=True)
+    assert access["result"] == "ok" and "large_request_status" not in access
+
+
+@pytest.mark.parametrize(
+    ("user", "token", "is_sent"), [("evnode-poll@", "", True), ("evnode-poll@", TOKEN, False), ("", "", False)]
+)
+def test_the_user_name_for_polling_is_reported(celestia: FakeCelestia, user: str, token: str, is_sent: bool) -> None:
+    assert ("sends_polling_user" in probe(DaSettings(f"http://{user}{celestia.address}", token))) is is_sent

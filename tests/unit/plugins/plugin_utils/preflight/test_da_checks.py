@@ -207,3 +207,15 @@ def test_a_member_reads_the_settings_that_the_controller_wrote(tmp_path: Path, t
     text = node_yaml.dump(node_yaml.with_settings({}, settings))
     (tmp_path / "chain" / "raft" / "evnode.yaml").write_text(text, encoding="utf-8")
     assert read_da_settings("chain", TrustedPath(str(tmp_path))) == DaSettings.from_node_settings(settings)
+
+
+def test_a_request_size_limit_is_one_warning() -> None:
+    findings = preflight({"all": {"large_request_status": 413}, "node-1": {"large_request_status": 200}})
+    assert summary(findings) == [("da-request-size", "warn", "node-2, node-3")]
+    assert "client_max_body_size 16m;" in findings[0].remedy and "can freeze" in findings[0].message
+
+
+@pytest.mark.parametrize("is_sent", [True, False])
+def test_a_rejected_user_name_points_to_the_polling_setting(is_sent: bool) -> None:
+    (finding,) = preflight({"all": {"result": "token rejected", "has_token": False, "sends_polling_user": is_sent}})
+    assert ("evnode_da_polling: false" in finding.remedy) is is_sent
