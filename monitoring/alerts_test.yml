@@ -547,7 +547,8 @@ tests:
     input_series:
       - {series: 'evnode_ha_port_reachable{instance="m1", peer="m2", port="7676", purpose="p2p"}', values: 0x19 1x20}
       - {series: 'evnode_ha_port_reachable{instance="m1", peer="m2", port="5001", purpose="raft"}', values: 1x40}
-      - {series: 'evnode_ha_port_reachable{instance="m1", peer="m3", port="7676", purpose="p2p"}', values: 1 0 0 stale}
+      - {series: 'evnode_ha_port_reachable{instance="m1", peer="m3", port="7676", purpose="p2p"}', values: 0x40} # down
+      - {series: 'evnode_ha_port_reachable{instance="m1", peer="m3", port="9310", purpose="watch"}', values: 1x40}
     alert_rule_test:
       - eval_time: 3m
         alertname: EvnodePortClosed

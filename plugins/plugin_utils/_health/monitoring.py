@@ -31,7 +31,7 @@ _SHIPPED = Path(__file__).resolve().parents[3] / "monitoring"
 _HEADER = "# Written by evnode.sequencer_ha. The next run overwrites this file.\n"
 _SCRAPE_FILE = "evnode-scrape.yml"
 _NO_BLOCK_S, _BACKLOG_S = 15, 600
-_SELECTOR = re.compile(r"\b(evnode_ha_\w+)|\b(up|ALERTS)\{([^}]*)\}")
+_SELECTOR = re.compile(r"\b(evnode_ha_\w+|up|ALERTS)\{([^}]*)\}|\b(evnode_ha_\w+)")
 
 
 def monitoring_files(run: Run, statuses: Mapping[str, Status]) -> dict[str, str]:
@@ -113,9 +113,9 @@ def _restrict_to_chain(expression: str, chain_id: str) -> str:
     target = "evnode_chain=~" + json.dumps(f"{re.escape(chain_id)}|", ensure_ascii=False)
 
     def restrict(selector: re.Match[str]) -> str:
-        metric, built_in, matchers = selector.groups()
-        if built_in:
-            return f"{built_in}{{{matchers}, {target}}}"
+        filtered, matchers, metric = selector.groups()
+        if filtered:
+            return f"{filtered}{{{matchers}, {target}}}"
         if metric == "evnode_ha_last_block_seconds":
             # It is remembered for an hour, also that of another chain whose job has just got its label.
             return f"{metric}{{chain_id={json.dumps(chain_id, ensure_ascii=False)}}}"

@@ -30,6 +30,7 @@ def scrape(now, *, is_up=True, leads=False, fault=None):
     """Return a member's metrics. ``fault`` replaces values, unless they come from a node that is down."""
     values = {"up": 0, "leader": 0, "maintenance": 0, "guard_seconds": now, "guard_raft_log_readable": 1}
     values |= {"unguarded_height": 0, "proxy_serving": 1, "clients_unanswered_seconds": 0, PORT: 1, DUTIES: 0}
+    values['port_reachable,peer="node-2",port="5001",purpose="raft"'] = 1
     values |= {"client_up": 1, "client_height": 1000 + now, "da_can_publish": 1, "da_balance_utia": 10**9}
     if is_up:
         values |= {"up": 1, "leader": int(leads), "height": 1000 + now, "last_block_seconds": now, CHECKPOINT: 7}
