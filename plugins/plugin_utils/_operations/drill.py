@@ -18,6 +18,7 @@ from .._health.clients import client_reasons
 from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
 from .._health.da_access import MANUAL
 from .._health.health import format_reasons
+from .._health.reach import answer_reasons
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders
@@ -139,6 +140,7 @@ def require_da_published(run: Run) -> None:
 def require_clients_routed(run: Run) -> None:
     """Raise HaError unless clients reach the new leader."""
     statuses = run.results.statuses(Result.DRILL_CLIENTS)
-    findings = client_reasons(run, statuses, next(iter(find_leaders(statuses)), None))
+    leader = next(iter(find_leaders(statuses)), None)
+    findings = [*client_reasons(run, statuses, leader), *answer_reasons(run, statuses, leader)]
     if lines := format_reasons([finding.as_reason() for finding in findings if finding.severity != NOTICE]):
         raise HaError("\n".join([f"After the leader was {run.values['kind']}, the client path is broken.", *lines]))
