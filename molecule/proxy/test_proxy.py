@@ -15,7 +15,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
 from lab import machine
 from lab.shell import wait_for
-from lab.testkit import history, power, stalled_leader, upkeep
+from lab.testkit import history, partial_faults, power, stalled_leader, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
 
 HOSTS = 3
@@ -41,7 +41,7 @@ def client_reasons(controller):
     outcome = controller.run("status", "--tags", "status", "-e", f"evnode_status_file={path}")
     assert outcome.code == 0, outcome.errors()
     reasons = yaml.safe_load(path.read_text(encoding="utf-8"))["reasons"]
-    return [(reason["member"], reason["message"]) for reason in reasons if reason["id"].startswith("client")]
+    return [(reason["member"], reason["message"]) for reason in reasons if reason["id"].startswith(("client", "port"))]
 
 
 @pytest.fixture
@@ -104,6 +104,19 @@ def test_a_new_leader_that_stalls_gets_no_requests(lab, note):
     note(f"stalled leader: {count}")
     assert (count.lost, count.twice) == ([], [])
     assert len(count.errors) < count.sent
+
+
+def test_a_hung_application_and_a_closed_port_are_reported(lab, controller):
+    leader = power.wait_for_leader(lab)
+    first, second = (host for host in lab.hosts if host != leader)
+    port = lab.layout.ports["p2p"]
+    with partial_faults.hang_application(lab, leader), partial_faults.close_port(second, port, [first]):
+        reasons = dict(client_reasons(controller))
+        wait_for("the gauge", lambda: gauge_unless(first, "0"), timeout=60)
+    assert reasons.keys() == {leader.name, second.name}, reasons
+    assert "gives no answer on TCP port 9090" in reasons[leader.name]
+    assert f"TCP port {port} is closed from {first.name} to {second.name}" in reasons[second.name]
+    wait_for("the gauge", lambda: gauge_unless(first, "1"), timeout=60)
 
 
 def test_upkeep_of_a_follower(lab, note):
