@@ -209,6 +209,7 @@ status:
       O(details=true), C(version) is the ev-node version, or the start of the binary's checksum if it reports none.
     - C(execution) has C(height) and C(hash) of the execution client's latest block, C(hashes) for the requested
       heights, and C(syncing) (whether the client is syncing from its peers instead of being driven by the node).
+    - C(reach) has the C(failed) connections to other members, and the C(silent_ports) of this member's application.
   returned: always
   type: dict
 """
