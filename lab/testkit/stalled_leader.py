@@ -16,9 +16,9 @@ _TIMEOUT_S = 120
 
 
 def _cut_p2p(lab: Settings, host: Host) -> None:
-    """A new leader waits for a peer that has its last block."""
+    """A new leader waits for a peer that has its last block. It would not if its connections were reset."""
     port = lab.layout.ports["p2p"]
-    rules = f"tcp dport {port} reject with tcp reset; tcp sport {port} tcp flags & rst == 0 reject with tcp reset"
+    rules = f"tcp dport {port} drop; tcp sport {port} drop"
     machine.execute(host, ["nft", f"table inet stall {{ chain c {{ type filter hook input priority 0; {rules}; }}; }}"])
 
 
