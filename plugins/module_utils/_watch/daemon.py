@@ -23,6 +23,7 @@ from .._node.rpc import NodeClient
 from .._system.daemon import Watchdog, start_logging
 from .._system.trusted_path import TrustedPath, from_unit
 from . import client_probe, fast_failover, gone_peers, reach_probe, stalled_leader
+from .admission import Admission
 from .config import WatchConfig
 from .http_server import HttpServer
 from .leader import TERM_POLL_INTERVAL_S, TermLog, has_early_clients
@@ -62,11 +63,14 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     history = HistoryRecord(NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S), state_directory)
     tasks: list[t.Awaitable[None]] = []
     clients, reach = client_probe.ClientProbe(config.unit), reach_probe.ReachProbe(config)
+    admission = Admission()
     if config.port:
         tasks.append(poll_forever("client probe", clients.poll, client_probe.POLL_INTERVAL_S))
         tasks.append(poll_forever("port probe", reach.poll, reach_probe.POLL_INTERVAL_S))
     for port in filter(None, (config.port, config.previous_port)):
-        server = await HttpServer(config._replace(port=port), history, watchdog.errors, clients, reach).start()
+        server = await HttpServer(
+            config._replace(port=port), history, watchdog.errors, clients=clients, reach=reach, admission=admission
+        ).start()
         tasks.append(server.serve_forever())
     tasks.append(poll_forever("orphaned block check", _log_new_errors(history.update), _RECORD_INTERVAL_S))
     if config.cluster:
@@ -81,6 +85,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             successors=successors,
             is_lazy=config.is_lazy,
             has_early_clients=partial(has_early_clients, config),
+            admission=admission,
         )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
         tasks.append(poll_forever("stalled leader check", monitor.poll, stalled_leader.POLL_INTERVAL_S))

@@ -26,6 +26,7 @@ from .._node.lag import max_lag
 from .._node.rpc import NodeClient
 from .._system.duties import DutyErrors
 from .._system.errors import HaError
+from .admission import Admission
 from .client_probe import DRAINED_ROUTE, ClientProbe
 from .config import WatchConfig
 from .leader import LeaderRoute
@@ -52,11 +53,13 @@ class HttpServer:
         config: WatchConfig,
         record: HistoryRecord | None = None,
         errors: DutyErrors | None = None,
+        *,
         clients: ClientProbe | None = None,
         reach: ReachProbe | None = None,
+        admission: Admission | None = None,
     ) -> None:
         self._errors, self._clients = errors or DutyErrors(), clients or ClientProbe(config.unit)
-        self._config, leader = config, LeaderRoute(config)
+        self._config, leader = config, LeaderRoute(config, admission)
         self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
             "/leader": lambda: (200, "leader\n") if leader.accepts_clients() else (503, "not the leader\n"),
             IN_SYNC_ROUTE: lambda: _render_in_sync(config),

@@ -20,6 +20,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._types.mode import Mode
+from .admission import Admission
 from .config import WatchConfig
 
 _TIMEOUT_S = 0.5
@@ -76,8 +77,8 @@ class LeaderRoute:
     SLOW_RPC_GRACE_S, while Raft shows that it still leads.
     """
 
-    def __init__(self, config: WatchConfig) -> None:
-        self._config = config
+    def __init__(self, config: WatchConfig, admission: Admission | None = None) -> None:
+        self._config, self._admission = config, admission or Admission()
         self._term: int | None = None
         self._seen_at_ns, self._is_ready = 0, False
         self._confirmed: _Confirmation | None = None
@@ -109,7 +110,8 @@ class LeaderRoute:
             term = 0  # after a membership change, this service has the old cluster's Raft port until ``finalize``
         if term != self._term:
             self._term, self._seen_at_ns, self._is_ready = term, time.time_ns(), False
-        self._is_ready = self._is_ready or self._is_ready_without_block(term) or self._has_produced(term)
+        if not self._is_ready and (self._is_ready_without_block(term) or self._has_produced(term)):
+            self._is_ready = self._admission.try_admit()
         return _Confirmation(role, mode, term, time.monotonic()) if self._is_ready else None
 
     def _query_raft(self) -> RaftMember:

@@ -24,6 +24,7 @@ from .._node.raft_probe import query_member, trigger_election
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
+from .admission import Admission
 
 POLL_INTERVAL_S = 0.5
 _GRACE_S = 6.0
@@ -66,7 +67,9 @@ class StalledLeaderMonitor:
         successors: Successors | None = None,
         is_lazy: bool = False,
         has_early_clients: t.Callable[[], bool] = lambda: False,
+        admission: Admission | None = None,
     ) -> None:
+        self._admission = admission or Admission(clock)
         self._is_lazy, self._has_early_clients = is_lazy, has_early_clients
         self._successors = successors or Successors(cluster.others, clock=clock)
         self._cluster, self._node, self._execution, self._clock = cluster, node, execution, clock
@@ -115,7 +118,7 @@ class StalledLeaderMonitor:
             if is_due and self._has_early_clients():
                 timeout_s += _PEER_WAIT_S
         if is_due and stalled_s >= timeout_s:
-            self._transfer_leadership(now, stalled_s, cause)
+            self._transfer_leadership(now, stalled_s, timeout_s, cause)
 
     def _check_peer_height(self, now: float, height: int) -> None:
         """Count it as progress if the peers' height has grown since the last poll without a new block."""
@@ -133,12 +136,12 @@ class StalledLeaderMonitor:
         self._longest_s = max(interval_s, _SLOW_BLOCK_DECAY * self._longest_s)
         self._heights, self._grown_at = heights, now
 
-    def _transfer_leadership(self, now: float, stalled_s: float, cause: str | None) -> None:
+    def _transfer_leadership(self, now: float, stalled_s: float, timeout_s: float, cause: str | None) -> None:
         """Ask another member to start an election, unless this host is backing off."""
         if self._heights != self._triggered_heights:
             self._backoff_s = 0.0
         successor = self._choose_successor() if now - self._triggered_at >= self._backoff_s else None
-        if not successor:
+        if not successor or not self._admission.try_transfer(timeout_s):
             return
         self._backoff_s = min(max(2 * self._backoff_s, _MIN_BACKOFF_S), _MAX_BACKOFF_S)
         self._triggered_at, self._triggered_heights = now, self._heights

@@ -34,10 +34,10 @@ def node(monkeypatch, tmp_path):
     return node
 
 
-def route(tmp_path, mode, **fields):
+def route(tmp_path, mode, admission=None, **fields):
     if mode:
         (tmp_path / "current").symlink_to(mode)
-    return leader.LeaderRoute(WatchConfig("", 0, "", "", switch=str(tmp_path / "current"), **fields))
+    return leader.LeaderRoute(WatchConfig("", 0, "", "", switch=str(tmp_path / "current"), **fields), admission)
 
 
 def test_a_cleared_leader_gets_no_clients_before_its_first_block(node, tmp_path):
@@ -153,3 +153,13 @@ def test_a_new_cluster_is_served_before_the_service_knows_its_raft_port(node, tm
     assert accepts() and accepts()
     node.raft_node = fail(RpcError("timeout", "slow"))
     assert not accepts()
+
+
+def test_a_leader_that_is_being_replaced_gets_no_clients_for_its_late_block(node, tmp_path, fake_clock):
+    admission = leader.Admission(fake_clock)
+    accepts = route(tmp_path, "raft", admission, raft_logs={"cluster": 1}, waits_for_block=True).accepts_clients
+    assert admission.try_transfer(8)
+    publish_height(str(tmp_path), PRODUCING_TERM, 3)
+    assert not accepts()
+    fake_clock.sleep(5)
+    assert accepts() and not admission.try_transfer(8)

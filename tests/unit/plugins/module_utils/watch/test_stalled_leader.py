@@ -262,3 +262,14 @@ def test_an_outage_gives_the_next_stalled_leader_no_more_time(fake_clock, monkey
 
 def test_a_leader_with_early_clients_may_finish_its_wait_for_peers(fake_clock, run_monitor):
     assert run_monitor(FakeMember(fake_clock), 40, has_early_clients=lambda: True) == [(38, "node-2:1")]
+
+
+def test_a_leader_that_gets_clients_at_the_last_moment_is_not_replaced_with_their_transactions(fake_clock, run_monitor):
+    admission = stalled_leader.Admission(fake_clock)
+
+    def height(now):
+        if now == 8:  # its first block is in the Raft log, but not yet in its store
+            assert admission.try_admit()
+        return 100
+
+    assert [at for at, _successor in run_monitor(FakeMember(fake_clock, height), 20, admission=admission)] == [16]
