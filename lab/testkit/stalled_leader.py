@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import contextlib
+
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import raft_probe
 from lab import machine, network
 from lab.settings import Host, Settings
@@ -35,12 +37,18 @@ def count_during_stall(lab: Settings) -> Count:
                 raft_probe.trigger_election(f"{stalled.address}:{lab.layout.ports['raft']}", timeout=10)
         return None if leaders == [stalled.name] else f"leaders: {leaders}"
 
+    def find_reason_to_wait() -> str | None:
+        leaders = history.leaders(lab)
+        return None if set(leaders) - {stalled.name} else f"leaders: {leaders}"
+
     _cut_p2p(lab, stalled)
-    try:
-        wait_for(f"the election of {stalled.name}", elect, timeout=_TIMEOUT_S, interval=2)
-        with client:
-            power.wait_for_leader(lab, [leader, other], _TIMEOUT_S)
-    finally:
-        machine.execute(stalled, ["nft", "delete", "table", "inet", "stall"])
-    assert history.produced(lab, stalled) == produced, f"{stalled.name} has not stalled"
+    with contextlib.ExitStack() as traffic:
+        try:
+            wait_for(f"the election of {stalled.name}", elect, timeout=_TIMEOUT_S, interval=2)
+            traffic.enter_context(client)
+            wait_for("the next leader", find_reason_to_wait, timeout=_TIMEOUT_S, interval=0.5)
+            assert history.produced(lab, stalled) == produced, f"{stalled.name} has not stalled"
+        finally:
+            machine.execute(stalled, ["nft", "delete", "table", "inet", "stall"])
+        power.wait_for_leader(lab, timeout=_TIMEOUT_S)
     return client.count()
