@@ -18,7 +18,7 @@ import uuid
 from collections.abc import Sequence
 from pathlib import Path
 
-from lab import loop_disk, processes
+from lab import bytecode_cache, loop_disk, processes
 from lab.errors import LabError
 from lab.settings import LOGIN_USER, Host
 from lab.shell import run, wait_for
@@ -95,6 +95,8 @@ def write_identity(host: Host, *, public_key: str, host_key: Path) -> None:
     ssh.chmod(0o700)
     for path in (ssh.parent, ssh, keys):
         os.chown(path, _OPERATOR_UID, _USERS_GID)
+    if os.environ.get("LAB_BYTECODE"):
+        bytecode_cache.install(host.upper)
     if loop_disk.is_requested():
         loop_disk.create(host)
 

@@ -40,6 +40,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     os.environ["LAB_DEBIAN"] = getattr(request, "param", None) or getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
+    os.environ["LAB_BYTECODE"] = "1" if getattr(request.module, "BYTECODE", False) else ""
     os.environ["LAB_DISK"] = getattr(request.module, "DISK", "")
     settings = from_environment()
     with fleet.exclusive(settings):

@@ -19,6 +19,7 @@ from lab.testkit import history, partial_faults, power, stalled_leader, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
 
 HOSTS = 3
+BYTECODE = True
 PACKAGES = "haproxy"
 SETTINGS = {"evnode_client_proxy": True}
 

@@ -24,6 +24,8 @@ from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.recovery import destroy_members, download_backup, prepare_recovery, save_secrets, upload_backup
 from lab.testkit.tarball import build_tarball, install_tarball
 
+BYTECODE = True
+
 
 @pytest.fixture(scope="module")
 def tarball(directory: Path) -> Path:

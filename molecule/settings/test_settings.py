@@ -20,6 +20,7 @@ from lab.shell import wait_for
 from lab.testkit import history, power
 
 HOSTS = 3
+BYTECODE = True
 SETTINGS = {"evnode_self_repair": True}
 BAD_VARIABLE = {"evnode_environment": {"GOMEMLIMIT": "2G"}}
 STANDIN_ONLY = pytest.mark.skipif(
