@@ -11,7 +11,7 @@ bugfixes:
   - >-
     ``/leader`` returns 200 only after a new leader's first block. A leader that stalled after its election accepted the held
     requests, and lost them.
-  - While no block is produced, the guard kills a former leader that hangs in its shutdown after 5 s instead of 45 s.
+  - While no block is produced, the guard kills a former leader that hangs in its shutdown after 3 s instead of 45 s.
   - >-
     Runs and self-repair no longer transfer leadership to a member that would have no quorum. ``lead`` and self-repair also refuse
     one that cannot serve clients.

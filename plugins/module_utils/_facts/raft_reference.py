@@ -54,13 +54,13 @@ def query_peers(peers: t.Mapping[str, str]) -> list[RaftMember]:
     return [peer for peer in query_members(list(peers.values())) if peer.node_id in peers]
 
 
-def query_members(addresses: t.Sequence[str]) -> list[RaftMember]:
+def query_members(addresses: t.Sequence[str], timeout: float = 1.0) -> list[RaftMember]:
     with concurrent.futures.ThreadPoolExecutor(len(addresses) or 1) as pool:
-        return [member for member in pool.map(_query, addresses) if member]
+        return [member for member in pool.map(lambda address: _query(address, timeout), addresses) if member]
 
 
-def _query(address: str) -> RaftMember | None:
+def _query(address: str, timeout: float = 1.0) -> RaftMember | None:
     try:
-        return query_member(address)
+        return query_member(address, timeout=timeout)
     except RaftProbeError:
         return None

@@ -25,11 +25,12 @@ if t.TYPE_CHECKING:
     from .node_process import NodeProcess
 
 POLL_INTERVAL_S = 0.5
-_MIN_TIMEOUT_S, _TIMEOUT_BLOCKS = 5.0, 3
+_MIN_TIMEOUT_S, _TIMEOUT_BLOCKS = 3.0, 3
 """A new leader needs two block times for its first block."""
 _MAX_POLL_S = 2.0
 """The longest time that one poll counts for. If the whole host was suspended, the node is not at fault."""
 _ENTRIES_PER_BLOCK = 3
+_QUERY_TIMEOUT_S = 0.5
 
 logger = logging.getLogger(__name__)
 
@@ -53,18 +54,20 @@ class DeposedLeaderMonitor:
         """The term and the index of the other members at their last block or election."""
 
     def poll(self) -> None:
-        now, was_exiting = self._clock.monotonic(), self._is_exiting
-        elapsed_s, self._polled_at = min(now - self._polled_at, _MAX_POLL_S), now
+        was_exiting = self._is_exiting
+        since = self._polled_at if was_exiting else self._clock.monotonic()
         # Its Raft can win again while the rest of it hangs.
         if not was_exiting and self._term != self._led_term():
             self._term, self._pid = self._led_term(), self._process.find()
         self._is_exiting = self._is_same_process() and self._has_stepped_down()
         if was_exiting and not self._is_exiting and not self._is_same_process():
             self._term = self._led_term()  # so that the next process does not inherit that victory
-        if not (self._is_exiting and self._are_others_stalled() and was_exiting):
+        is_hung = self._is_exiting and self._are_others_stalled()
+        self._polled_at = self._clock.monotonic()
+        if not is_hung:
             self._hung_s = 0.0
             return
-        self._hung_s += elapsed_s
+        self._hung_s += min(self._polled_at - since, _MAX_POLL_S)
         is_due = self._hung_s >= max(_MIN_TIMEOUT_S, _TIMEOUT_BLOCKS * self._config.block_time_s)
         if is_due and self._is_flushed() and self._is_same_process() and self._process.kill(self._pid):
             self._pid = 0
@@ -85,14 +88,16 @@ class DeposedLeaderMonitor:
             role = None
         address = self._config.raft_address
         try:
-            member = query_member(address)
+            member = query_member(address, timeout=_QUERY_TIMEOUT_S)
             return not role and (member.term != self._term or has_no_leader(address, member.node_id))
         except RaftProbeError:
             return True
 
     def _are_others_stalled(self) -> bool:
         """Members that do not respond count as stalled, because they may hang in the same way."""
-        positions = [(member.term, member.last_index) for member in query_members(self._config.others)]
+        positions = [
+            (member.term, member.last_index) for member in query_members(self._config.others, _QUERY_TIMEOUT_S)
+        ]
         (term, index), (earlier_term, earlier_index) = max(positions, default=self._position), self._position
         has_block = term == earlier_term and index >= earlier_index + _ENTRIES_PER_BLOCK
         if has_block or term != earlier_term:

@@ -31,12 +31,12 @@ class Node:
             raise RpcError(self.rpc, "")
         return {"is_leader": self.rpc == "leader"}
 
-    def query(self, address):
+    def query(self, address, timeout):
         if self.term is None:
             raise RaftProbeError("no answer")
         return RaftMember("a", address, self.term)
 
-    def query_others(self, _addresses):
+    def query_others(self, _addresses, _timeout):
         elections, blocks = (int(rate * self.clock.now) for rate in (self.elections_per_s, self.blocks_per_s))
         return [RaftMember("b", "", 4 + elections, elections + 3 * blocks)]
 
@@ -83,8 +83,8 @@ def node(fake_clock, monkeypatch):
     ],
     ids=str,
 )
-def test_it_is_killed_once_after_five_seconds(node, state):
-    assert (node.run(5, **state), node.run(0.5), node.run(60)) == (0, 1, 1)
+def test_it_is_killed_once_after_three_seconds(node, state):
+    assert (node.run(3, **state), node.run(0.5), node.run(60)) == (0, 1, 1)
 
 
 @pytest.mark.parametrize(
