@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._types.reach import CLIENT, RAFT, WATCH
+from .._types.reach import CLIENT, P2P, RAFT, WATCH
 
 
 class ClosedPort(t.NamedTuple):
@@ -62,6 +62,7 @@ class SuccessorRule(t.NamedTuple):
     def list_closed_at(self, name: str) -> list[ClosedPort]:
         return [each for each in self.closed if each.target == name and each.source in self.in_sync]
 
-    def rank(self, name: str) -> tuple[bool, bool]:
-        """Return a sort key that puts the best successor first."""
-        return bool(self.find_quorum_problem(name)), bool(self.find_client_problem(name))
+    def rank(self, name: str) -> tuple[bool, bool, bool]:
+        """Return a sort key that puts the best successor first. Without its P2P peers, a new leader can stall."""
+        lacks_peers = any(each.purpose == P2P for each in self.list_closed_at(name))
+        return bool(self.find_quorum_problem(name)), bool(self.find_client_problem(name)), lacks_peers

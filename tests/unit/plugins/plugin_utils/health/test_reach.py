@@ -119,3 +119,7 @@ def test_a_restart_continues_if_no_member_can_serve_clients():
     reaches = {name: {"proxy_error": "down"} for name in NAMES}
     assert decide("require_peers_in_sync", reaches)["successor"] == "node-2"
     assert decide("check_leadership_transfer", reaches, restart_member="node-3")["successor"] == "node-3"
+
+
+def test_a_member_with_a_closed_p2p_port_is_the_last_choice():
+    assert decide("require_peers_in_sync", {"node-3": closed("node-2", "p2p")})["successor"] == "node-3"
