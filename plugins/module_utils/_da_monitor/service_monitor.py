@@ -48,7 +48,8 @@ class ServiceMonitor:
             self._calm_since = now
         elif view.unserved_s < SLOW_S and now - self._elected_at >= _PROVEN_AFTER_S:
             self._is_proven = True
-        if not view.may_stop(self._config, UNSERVED):
+        # Until their next request, the members still count the outage of the previous leader.
+        if now - self._elected_at < CALM_S or not view.may_stop(self._config, UNSERVED):
             self._logged = None
         elif reason:
             self._log(reason)

@@ -79,3 +79,9 @@ def test_no_transfer_beside_a_member_that_is_down_or_takes_turns(leader, changes
 def test_a_leader_stays_if_it_has_just_taken_over_for_the_same_fault(leader, transfer_term, since, expected):
     leader.changes["node-3"] = {"client_transfer_term": transfer_term}
     assert leader.run(since=since) == expected
+
+
+def test_a_new_leader_does_not_alert_for_the_outage_that_it_has_just_ended(leader, caplog):
+    leader.changes.update({"node-1": {"height": None}, "node-2": {"clients_unanswered_seconds": 80}})
+    service_monitor.ServiceMonitor(CONFIG, leader, leader.clock).poll()
+    assert caplog.text == ""
