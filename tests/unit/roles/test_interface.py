@@ -95,6 +95,7 @@ BY_AN_ACTION = {
     "da_info.service",
     "da_info.settings",
     "da_info.start_height",
+    "da_info.test_size",
     "halt.name",
     "halt.profile",
     "secret_files.store",
@@ -143,7 +144,7 @@ def sentences(path: Path) -> list[str]:
 
 
 def test_remedies_mention_only_existing_settings() -> None:
-    known = {*SETTINGS, "evnode_members", "evnode_sequencer", "evnode_joiners", "evnode_ha"}
+    known = {*SETTINGS, "evnode_members", "evnode_sequencer", "evnode_joiners", "evnode_ha", "evnode_ha_port_reachable"}
     named = {
         (path.name, word)
         for directory in ("plugin_utils", "module_utils")
