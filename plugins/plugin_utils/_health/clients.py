@@ -63,8 +63,8 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
         remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
         if run.settings.get("evnode_client_proxy"):
             remedy = (
-                f"No port was found that the client proxy may intercept. For the reason, run {typed_command('clients')}"
-                f", or use a load balancer. See {MANUAL}"
+                f"No port was found that the client proxy may intercept, so use a load balancer ({MANUAL}). "
+                f"For the reason, run {typed_command('clients')}"
             )
         yield Finding(NOT_ROUTED, NOTICE, ALL, FOLLOW_THE_LEADER, remedy)
 
