@@ -37,7 +37,7 @@ def test_a_member_gets_time_to_receive_the_index_of_the_newest_term(monkeypatch,
     monkeypatch.setattr(
         raft_reference,
         "_query",
-        lambda name: logs[name] and RaftMember(name.removeprefix("restored "), name, *logs[name]),
+        lambda name, *_timeout: logs[name] and RaftMember(name.removeprefix("restored "), name, *logs[name]),
     )
     began = fake_clock.monotonic()
     assert raft_reference.wait_for_reference("a", {name: name for name in peers}, 3, fake_clock) == expected
