@@ -18,6 +18,7 @@ from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
+BYTECODE = True
 DISK = "loop"
 
 

@@ -107,6 +107,7 @@ def test_a_new_leader_that_stalls_gets_no_requests(lab, note):
     assert len(count.errors) < count.sent
 
 
+@pytest.mark.extended
 def test_a_hung_application_and_a_closed_port_are_reported(lab, controller):
     leader = power.wait_for_leader(lab)
     first, second = (host for host in lab.hosts if host != leader)
