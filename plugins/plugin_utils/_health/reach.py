@@ -78,7 +78,7 @@ def port_reasons(_run: Run, statuses: Mapping[str, Status], _producer: str | Non
         pairs = ", and ".join(f"from {' and '.join(sources[target])} to {target}" for target in sorted(sources))
         message = f"TCP port {port} is closed {pairs}. {_EFFECTS[purpose]}."
         remedy = "Open it between all members, in every firewall. See docs/start/requirements.md#ports."
-        yield Finding(PORT_CLOSED, DEGRADED, next(iter(sources)) if len(sources) == 1 else ALL, message, remedy)
+        yield Finding(PORT_CLOSED, DEGRADED, min(sources) if len(sources) == 1 else ALL, message, remedy)
 
 
 def _has_other_finding(closed: ClosedPort, statuses: Mapping[str, Status]) -> bool:
