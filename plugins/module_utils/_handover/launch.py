@@ -13,10 +13,10 @@ import shlex
 import sys
 import typing as t
 
+from .._member.drain_mark import reopen_script
 from .._system import files as _files
 from .._system import journal, systemd, unit_writer
 from .._system.errors import HaError
-from .._system.nftables import delete_table_command
 from .._system.packed import pack
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
@@ -46,7 +46,7 @@ def restore_script(settings: Settings) -> str:
         f"systemctl start --no-block -- {shlex.quote(settings.service)}",
     ]
     if settings.intake_ports:
-        lines.append(f"{shlex.join(delete_table_command(settings.table))} 2>/dev/null")
+        lines.append(f"{reopen_script(settings.unit)} 2>/dev/null")
     return "\n".join(["#!/bin/sh", *lines, "exit 0", ""])
 
 

@@ -16,7 +16,7 @@ from .._node.rpc import NodeClient, RpcError
 from .._system import systemd, tools
 from .._system.errors import HaError
 from .._system.host_port import join_address
-from .._system.nftables import close_intake, delete_table_command, intake_table, open_intake
+from .._system.nftables import close_intake, intake_table
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, SYN_RECEIVED, tcp_sockets
@@ -24,7 +24,7 @@ from .._system.socket_priority import LOCAL_SERVICE
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .client_peers import read_peers
 from .client_proxy import Proxy, read_proxy
-from .drain_mark import set_drained
+from .drain_mark import reopen_ports, reopen_script, set_drained
 
 MAX_HANDOVER_INTERVAL_S = 5.0
 """By default a handover drains no chain with longer gaps between blocks: it keeps all members closed for several."""
@@ -171,7 +171,7 @@ def drain_clients(
 
 def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
     """Close the client ports for a minute, and wait until all accepted transactions are in a block."""
-    timer, reopen = _reopen_timer(drain.unit), delete_table_command(intake_table(drain.unit))
+    timer, reopen = _reopen_timer(drain.unit), ["/bin/sh", "-c", reopen_script(drain.unit)]
     try:
         systemd.run_after(timer, _REOPEN_TIMEOUT_S, reopen, run=run)
     except systemd.UnitError:
@@ -182,8 +182,7 @@ def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run
 
 
 def end_drain(unit: str, run: Runner = _run) -> None:
-    open_intake(intake_table(unit), run=run)
-    set_drained(unit, is_on=False)
+    reopen_ports(unit, run=run)
     systemd.stop(f"{_reopen_timer(unit)}.timer", run=run)
 
 

@@ -8,15 +8,18 @@ from __future__ import annotations
 
 import contextlib
 import os
+import shlex
 import time
 
 from .._system import files
 from .._system.errors import HaError
+from .._system.nftables import delete_table_command, intake_table, open_intake
+from .._system.process import Runner
 from .._system.trusted_path import TrustedPath, join
 from . import client_proxy
 
 _MAX_AGE_S = 120.0
-"""The mark remains if a timer or a later run reopens the ports."""
+"""Longer than any drain. The mark remains if the operator reopens the ports."""
 
 
 def _mark_path(unit: str) -> TrustedPath:
@@ -36,3 +39,13 @@ def is_drained(unit: str) -> bool:
         return abs(time.time() - os.stat(_mark_path(unit)).st_mtime) < _MAX_AGE_S
     except OSError:
         return False
+
+
+def reopen_ports(unit: str, *, run: Runner) -> None:
+    open_intake(intake_table(unit), run=run)
+    set_drained(unit, is_on=False)
+
+
+def reopen_script(unit: str) -> str:
+    """Return ``reopen_ports`` as a shell command, for systemd to run if the draining process has died."""
+    return f"rm -f -- {shlex.quote(_mark_path(unit))}; {shlex.join(delete_table_command(intake_table(unit)))}"

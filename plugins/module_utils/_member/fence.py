@@ -11,10 +11,10 @@ import typing as t
 
 from .._system import files, systemd
 from .._system.errors import HaError
-from .._system.nftables import intake_table, open_intake
 from .._system.paths import fence_path, handover_unit
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join, parent
+from .drain_mark import reopen_ports
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
@@ -53,5 +53,5 @@ def lift(unit: str, config_dir: TrustedPath, run_dir: TrustedPath, *, run: Runne
         )
     files.fsync_dir(join(config_dir, unit))
     files.remove_files([fence])
-    open_intake(intake_table(unit), run=run)
+    reopen_ports(unit, run=run)
     return [f"remove {fence}"]

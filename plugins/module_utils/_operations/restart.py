@@ -13,6 +13,7 @@ from .._member import binary_upgrade, fence, pause
 from .._member.client_peers import read_peers
 from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
 from .._member.drain import drain_clients, plan_drain
+from .._member.drain_mark import reopen_ports
 from .._member.election import TransferError, elect_successor
 from .._member.member import Client
 from .._member.mode import current, restart_reason
@@ -21,7 +22,6 @@ from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
-from .._system.nftables import intake_table, open_intake
 from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
@@ -179,7 +179,7 @@ def restart_if_needed(
     clock.sleep(seconds_until_recovered(member.unit))  # or the gate would refuse to restart the next member
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader produced no block in time.
-        open_intake(intake_table(member.unit), run=run)
+        reopen_ports(member.unit, run=run)
     if reason:
         wait_for_backlog(member, node, clock)
         journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
