@@ -44,6 +44,7 @@ class Ledger:
         self.published: dict[int, set[int]] = defaultdict(set)
         """The blocks that a node has served, or that the DA layer has."""
         self._repeated: set[str] = set()
+        self._hosts_read: set[str] = set()
         self._da_height = 0
 
     def read_stores(self, hosts: Iterable[Host], first: int) -> None:
@@ -52,6 +53,7 @@ class Ledger:
             with contextlib.closing(chain.node(self._lab, host)) as node, contextlib.suppress(RpcError):
                 for height in range(max(first, 1), node.height() + 1):
                     self.published[height].add(node.block(height).time_ns)
+                    self._hosts_read.add(host.name)
 
     def read_logs(self, hosts: Iterable[Host]) -> None:
         """Record the heights that one Raft log has twice. Two logs may differ in a block that was never committed."""
@@ -59,6 +61,7 @@ class Ledger:
             with contextlib.suppress(raft_store.RaftStoreError):
                 times: dict[int, int] = {}
                 for height, time_ns in raft_store.blocks(raft_log(self._lab, host)):
+                    self._hosts_read.add(host.name)
                     if times.setdefault(height, time_ns) != time_ns:
                         self._repeated.add(f"the Raft log of {host.name} has two blocks at height {height}")
 
@@ -77,16 +80,20 @@ class Ledger:
     def find_second_blocks(self, first: int = 1) -> list[str]:
         """Read all sources on the running hosts, and describe up to five heights that have two blocks."""
         hosts = [host for host in self._lab.hosts if machine.is_on(host)]
+        self._hosts_read.clear()
         self.read_stores(hosts, first)
         self.read_logs(hosts)
         self.read_da()
         return self.describe_second_blocks()
 
     def describe_second_blocks(self) -> list[str]:
-        """Describe up to five heights that have two blocks in what was read so far."""
+        """Describe up to five heights that have two blocks in what was read so far, or the lack of evidence."""
         twice = [
             f"two blocks were published at height {height}"
             for height, times in self.published.items()
             if len(times) > 1
         ]
-        return [*twice, *sorted(self._repeated)][:5]
+        problems = [*twice, *sorted(self._repeated)][:5]
+        if not problems and len(self._hosts_read) < 2:
+            return [f"blocks were read from {', '.join(self._hosts_read) or 'no host'}; a fork check needs two hosts"]
+        return problems
