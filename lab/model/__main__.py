@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m lab.model`: check every schedule of a handover, and show the violations that older rules allowed."""
+"""`python -m lab.model`: check every schedule of a handover, and that each unsafe rule has a counterexample."""
 
 from __future__ import annotations
 
@@ -78,14 +78,18 @@ def examine_start(condition: str, across: bool) -> tuple[SearchResult[Any], floa
     return result, time.monotonic() - begin
 
 
-def report(title: object, result: SearchResult[Any], seconds: float) -> str:
-    """Format the result of a search."""
-    extent = "all of them" if result.complete else "up to the first violation"
-    lines = [f"{title}: {result.states} states, {result.steps} steps ({extent}), {seconds:.0f} s"]
-    lines += [f"  {number:>5}  {name}" for name, number in sorted(result.ends.items(), key=lambda item: -item[1])]
-    if result.broken:
-        lines += [f"  VIOLATED  {result.broken}", *(f"    {step}" for step in result.trace)]
-    return "\n".join(lines)
+def report(title: object, result: SearchResult[Any], seconds: float = 0.0, *, is_safe: bool, traces: bool) -> bool:
+    """Print the result of a search, and return whether it is as expected: an unsafe rule must have a counterexample."""
+    is_expected = result.complete if is_safe else bool(result.broken)
+    lines = [f"{'ok' if is_expected else 'FAILED'}  {title}: {result.states} states, {seconds:.0f} s"]
+    if not is_safe:
+        lines.append(f"    unsafe on purpose; {'a' if result.broken else 'no'} counterexample was found")
+    elif result.complete:
+        lines += [f"  {number:>7}  {name}" for name, number in sorted(result.ends.items(), key=lambda item: -item[1])]
+    if result.broken and (is_safe or traces):
+        lines += [f"    violated: {result.broken}", *(f"      {step}" for step in result.trace)]
+    print("\n".join(lines), flush=True)
+    return is_expected
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -93,7 +97,9 @@ def main(argv: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m lab.model", description=__doc__)
     parser.add_argument("--members", type=int, default=5, help="cluster size, including node-1")
     parser.add_argument("--faults", type=int, default=2, help="maximum faults in one handover")
+    parser.add_argument("--traces", action="store_true", help="also print the counterexamples of the unsafe rules")
     options = parser.parse_args(argv)
+    check = partial(report, traces=options.traces)
     as_expected = True
     conditions = ["", "", *outage.LEFT_OUT]
     across = [False, True, *(condition in outage.ACROSS for condition in outage.LEFT_OUT)]
@@ -102,24 +108,20 @@ def main(argv: Sequence[str] | None = None) -> int:
         for variant, (result, seconds) in zip(
             (*safe_variants, *KNOWN_VIOLATIONS), pool.map(examine, (*safe_variants, *KNOWN_VIOLATIONS)), strict=True
         ):
-            print(report(variant, result, seconds), flush=True)
-            as_expected = as_expected and (bool(result.broken) if variant.trusting else result.complete)
+            as_expected &= check(variant, result, seconds, is_safe=not variant.trusting)
         for condition, is_across, (result, seconds) in zip(
             conditions, across, pool.map(examine_start, conditions, across), strict=True
         ):
             begin = outage.across_clusters if is_across else outage.in_one_cluster
             title = f"The same without {condition}." if condition else outage.whole.__doc__
-            print(report(f"{title} {begin.__doc__}", result, seconds), flush=True)
-            as_expected = as_expected and result.complete is not bool(condition)
+            as_expected &= check(f"{title} {begin.__doc__}", result, seconds, is_safe=not condition)
     for rule in (first_block.by_its_log, first_block.always):
         once = search(first_block.State(), partial(first_block.successors, rule), first_block.violated, first_block.end)
-        print(report(rule.__doc__, once, 0.0), flush=True)
-        as_expected = as_expected and once.complete is (rule is first_block.by_its_log)
+        as_expected &= check(rule.__doc__, once, is_safe=rule is first_block.by_its_log)
     for reading in (leases.by_its_file, leases.ignored):
         for start in (leases.after_the_cutover, leases.with_slow_settings, leases.before_slow_settings):
             timed = search(start(), partial(leases.successors, reading), leases.violated, leases.end)
-            print(report(f"{reading.__doc__} {start.__doc__}", timed, 0.0), flush=True)
-            as_expected = as_expected and timed.complete is (reading is leases.by_its_file)
+            as_expected &= check(f"{reading.__doc__} {start.__doc__}", timed, is_safe=reading is leases.by_its_file)
     for guard, start_state in (
         (next_leader.guarded, next_leader.State(faults=2)),
         (next_leader.unguarded, next_leader.State(faults=2)),
@@ -128,16 +130,17 @@ def main(argv: Sequence[str] | None = None) -> int:
     ):
         after = search(start_state, partial(next_leader.successors, guard), next_leader.violated, next_leader.end)
         is_broken = any(member.is_broken for member in start_state.members)
-        print(report(f"{guard.__doc__}{' One member is broken.' * is_broken}", after, 0.0), flush=True)
-        as_expected = as_expected and after.complete is (guard is next_leader.guarded)
+        as_expected &= check(
+            f"{guard.__doc__}{' One member is broken.' * is_broken}", after, is_safe=guard is next_leader.guarded
+        )
     for reads in (raft_files.READ_ORDER, *raft_files.WRONG_ORDERS):
         read = search(raft_files.State(reads), raft_files.successors, raft_files.violated, raft_files.end)
-        print(report(f"The guard reads {', then '.join(reads)}.", read, 0.0), flush=True)
-        as_expected = as_expected and read.complete is (reads == raft_files.READ_ORDER)
+        as_expected &= check(f"The guard reads {', then '.join(reads)}.", read, is_safe=reads == raft_files.READ_ORDER)
     for left_out in ("", *self_repair.CONDITIONS):
         turns = search(self_repair.State(left_out), self_repair.successors, self_repair.violated, self_repair.end)
-        print(report(f"The same without {left_out}." if left_out else "Members repair themselves.", turns, 0.0))
-        as_expected = as_expected and turns.complete is not bool(left_out)
+        as_expected &= check(
+            f"The same without {left_out}." if left_out else "Members repair themselves.", turns, is_safe=not left_out
+        )
     return 0 if as_expected else 1
 
 
