@@ -12,10 +12,6 @@ on:
 permissions:
   contents: read
 
-env:
-  # The runners have no Debian source to build the lab's image from.
-  EVNODE_LAB_MIRROR: ${{ vars.EVNODE_LAB_MIRROR }}
-
 jobs:
   test-all:
     runs-on: ubuntu-24.04

@@ -81,19 +81,15 @@ def choose_mirror(mirrors: list[Mirror], suite: str) -> Mirror | None:
     return None
 
 
-def _mirror(suite: str) -> str:
+def _mirror(suite: str) -> str | None:
+    """Return None on a machine without a Debian source, such as Ubuntu. mmdebstrap then uses its default."""
     chosen = os.environ.get("EVNODE_LAB_MIRROR")
     if chosen:
         return chosen
     form = "$(SITE)\t$(RELEASE)\t$(COMPONENT)\t$(ORIGIN)"
     listed = run(["apt-get", "indextargets", "--format", form, "Created-By: Packages"])
     mirror = choose_mirror(parse_targets(listed.stdout), suite)
-    if mirror is None:
-        raise LabError(
-            f"no Debian {suite} source in the apt configuration of the lab machine; "
-            "set EVNODE_LAB_MIRROR to the address of a Debian mirror"
-        )
-    return mirror.site
+    return mirror.site if mirror else None
 
 
 def _environment() -> dict[str, str]:
@@ -133,14 +129,14 @@ def _build(cache: Path, target: Path, spec: Spec) -> None:
     for left in cache.glob("building-*"):
         shutil.rmtree(left)
     mirror = _mirror(spec.suite)
-    print(f"building the host image once ({spec.suite} from {mirror}), about a minute", flush=True)
+    print(f"building the host image once ({spec.suite} from {mirror or 'the default mirror'}), about a minute", flush=True)
     work = Path(tempfile.mkdtemp(prefix="building-", dir=cache))
     root = work / "root"
     try:
         run(
             [
                 "mmdebstrap", "--variant=minbase", "--components=main", f"--include={','.join(spec.packages)}",
-                "--dpkgopt=force-unsafe-io", spec.suite, str(root), mirror,
+                "--dpkgopt=force-unsafe-io", spec.suite, str(root), *([mirror] if mirror else []),
             ],
             timeout=1200,
             env=_environment(),

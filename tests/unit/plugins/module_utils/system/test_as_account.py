@@ -228,7 +228,7 @@ def test_the_owner_of_a_directory_used_by_others_is_not_changed(home: Path) -> N
 @pytest.mark.parametrize(
     ("path", "is_given"),
     [
-        ("/etc/systemd/system-generators", False), ("/etc/evnode", False), ("/usr/local/bin/node", False),
+        ("/etc/systemd/system-generators", False), ("/etc/evnode", False), ("/usr/bin/chain-of-a-test", False),
         ("/srv", False), ("/var/spool/cron/chain", False), ("/srv/chain-of-a-test", True),
         ("/usr/local/chain-of-a-test", True), ("/var/lib/chain-of-a-test/node", True),
     ],
