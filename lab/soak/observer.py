@@ -75,7 +75,7 @@ class Observer:
             first = max(min(self._read_up_to[host], head), node.metadata("lst-prnd-b") + 1)
             for height in range(first, head + 1):
                 block = node.block(height)
-                self.ledger.published[height].add(block.time_ns)
+                self.ledger.add_served(host, height, block.time_ns)
                 self._read_up_to[host] = height
                 if not self._record.is_evm:
                     self._included.update(block.transactions)

@@ -47,13 +47,16 @@ class Ledger:
         self._hosts_read: set[str] = set()
         self._da_height = 0
 
+    def add_served(self, host: Host, height: int, time_ns: int) -> None:
+        self.published[height].add(time_ns)
+        self._hosts_read.add(host.name)
+
     def read_stores(self, hosts: Iterable[Host], first: int) -> None:
         """Record the blocks from `first` on, of each node that responds."""
         for host in hosts:
             with contextlib.closing(chain.node(self._lab, host)) as node, contextlib.suppress(RpcError):
                 for height in range(max(first, 1), node.height() + 1):
-                    self.published[height].add(node.block(height).time_ns)
-                    self._hosts_read.add(host.name)
+                    self.add_served(host, height, node.block(height).time_ns)
 
     def read_logs(self, hosts: Iterable[Host]) -> None:
         """Record the heights that one Raft log has twice. Two logs may differ in a block that was never committed."""
