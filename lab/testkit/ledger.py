@@ -44,12 +44,12 @@ class Ledger:
         self.published: dict[int, set[int]] = defaultdict(set)
         """The blocks that a node has served, or that the DA layer has."""
         self._repeated: set[str] = set()
-        self._hosts_read: set[str] = set()
+        self._sources: set[str] = set()
         self._da_height = 0
 
     def add_served(self, host: Host, height: int, time_ns: int) -> None:
         self.published[height].add(time_ns)
-        self._hosts_read.add(host.name)
+        self._sources.add(host.name)
 
     def read_stores(self, hosts: Iterable[Host], first: int) -> None:
         """Record the blocks from `first` on, of each node that responds."""
@@ -64,7 +64,7 @@ class Ledger:
             with contextlib.suppress(raft_store.RaftStoreError):
                 times: dict[int, int] = {}
                 for height, time_ns in raft_store.blocks(raft_log(self._lab, host)):
-                    self._hosts_read.add(host.name)
+                    self._sources.add(host.name)
                     if times.setdefault(height, time_ns) != time_ns:
                         self._repeated.add(f"the Raft log of {host.name} has two blocks at height {height}")
 
@@ -78,12 +78,13 @@ class Ledger:
         namespace = str(self._lab.layout.settings["da.namespace"])
         for height, time_ns in blobs.read_header_times(da, namespace, range(self._da_height + 1, da_height + 1)):
             self.published[height].add(time_ns)
+            self._sources.add("the DA layer")
         self._da_height = da_height
 
     def find_second_blocks(self, first: int = 1) -> list[str]:
         """Read all sources on the running hosts, and describe up to five heights that have two blocks."""
         hosts = [host for host in self._lab.hosts if machine.is_on(host)]
-        self._hosts_read.clear()
+        self._sources.clear()
         self.read_stores(hosts, first)
         self.read_logs(hosts)
         self.read_da()
@@ -97,6 +98,6 @@ class Ledger:
             if len(times) > 1
         ]
         problems = [*twice, *sorted(self._repeated)][:5]
-        if not problems and len(self._hosts_read) < 2:
-            return [f"blocks were read from {', '.join(self._hosts_read) or 'no host'}; a fork check needs two hosts"]
+        if not problems and len(self._sources) < 2:
+            return [f"blocks were read from {', '.join(self._sources) or 'no host'}; a fork check needs two sources"]
         return problems

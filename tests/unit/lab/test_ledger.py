@@ -43,7 +43,7 @@ def check(tmp_path, monkeypatch):
 @pytest.mark.parametrize("readable", [{}, {1: 5}])
 def test_it_fails_without_evidence_even_after_an_earlier_pass(check, readable):
     assert check({1: 5, 2: 5}, {}) == []
-    assert "needs two hosts" in check(readable, readable)[0]
+    assert "needs two sources" in check(readable, readable)[0]
 
 
 def test_the_logs_of_a_halted_chain_are_evidence(check):
