@@ -132,11 +132,8 @@ def main(argv: Sequence[str] | None = None) -> int:
         OUTPUT_DIR.mkdir(parents=True, exist_ok=True)
         sources = {TODAY: CHECKOUT, **({options.against: export_tree(options.against)} if options.against else {})}
         lab = from_environment()
-        with fleet.exclusive(lab):
-            try:
-                return 1 if run(lab, sources, range(1, options.runs + 1)) else 0
-            finally:
-                fleet.down(lab)
+        with fleet.exclusive(lab), fleet.temporary(lab):
+            return 1 if run(lab, sources, range(1, options.runs + 1)) else 0
     except LabError as error:
         print(f"bench: {error}", file=sys.stderr)
         return 2

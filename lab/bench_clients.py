@@ -128,7 +128,7 @@ def main() -> int:
     parser.add_argument("--runs", type=int, default=5, help="how often to run each planned operation (N)")
     runs, lab = parser.parse_args().runs, from_environment()
     shutil.rmtree(OUTPUT_DIR, ignore_errors=True)
-    with fleet.exclusive(lab):
+    with fleet.exclusive(lab), fleet.temporary(lab):
         try:
             fleet.down(lab)
             chain.up(lab)
@@ -147,8 +147,6 @@ def main() -> int:
         except LabError as error:
             print(f"bench: {error}", file=sys.stderr)
             return 2
-        finally:
-            fleet.down(lab)
 
 
 if __name__ == "__main__":

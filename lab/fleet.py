@@ -20,7 +20,7 @@ from typing import Any, TypeVar
 
 import yaml
 
-from lab import image, loop_disk, machine, network, processes, settings
+from lab import claims, image, loop_disk, machine, network, processes, settings
 from lab.errors import LabError
 from lab.settings import LOGIN_USER, MAX_HOSTS, Host, Settings
 from lab.shell import run, wait_for
@@ -90,6 +90,7 @@ def up(lab: Settings) -> dict[str, float]:
     an earlier lab of this name left behind is removed first.
     """
     check_machine()
+    remove_abandoned()
     begin = time.monotonic()
     root = image.ensure(lab.cache, lab.image)
     times = {"image": time.monotonic() - begin}
@@ -203,6 +204,29 @@ def down(lab: Settings) -> None:
         shutil.rmtree(path, ignore_errors=True)
         if path.exists():
             raise LabError(f"{path} could not be removed")
+
+
+@contextlib.contextmanager
+def temporary(*labs: Settings) -> Iterator[None]:
+    """Remove the labs when the context exits. If this process is killed first, the next lab that starts does."""
+    remove_abandoned()
+    with contextlib.ExitStack() as stack:
+        for lab in labs:
+            claims.claim(lab)
+            stack.callback(_remove_claimed, lab)
+        yield
+
+
+def remove_abandoned() -> None:
+    for lab in claims.list_abandoned():
+        print(f"removing lab {lab.name!r}, which a killed run has left behind", flush=True)
+        _remove_claimed(lab)
+
+
+def _remove_claimed(lab: Settings) -> None:
+    claims.kill_worker(lab)
+    down(lab)
+    claims.release(lab)
 
 
 def _close_ssh(lab: Settings) -> None:

@@ -68,10 +68,7 @@ def owner_of(uplink: str) -> str | None:
 
 
 def parallel_labs(first: Settings, count: int) -> list[Settings]:
-    """Return `count` labs that are derived from `first`, and share no network with it or with any other lab.
-
-    A run that was killed leaves the networks of its labs behind, so an index can be taken although nothing runs.
-    """
+    """Return `count` labs that are derived from `first`, and share no network with it or with any other lab."""
     indexes = [*range(first.index + 1, 10), *range(1, first.index)]
     labs = []
     for number in range(1, count + 1):

@@ -68,29 +68,29 @@ def main(argv: Sequence[str] | None = None) -> int:
     print(f"{len(seeds)} of {combinations()} combinations of trigger, fault and victims", flush=True)
     context = multiprocessing.get_context("spawn")
     free: multiprocessing.SimpleQueue[tuple[Settings, Path]] = context.SimpleQueue()
+    fleet.remove_abandoned()  # frees their networks
     # Do not start more labs than there are cases.
     labs = parallel_labs(from_environment(), min(options.labs, len(seeds)))
     for lab in labs:
         free.put((lab, OUTPUT_DIR / lab.name))
     rows: list[Row] = []
     exit_on_sigterm()
-    try:
-        pool = concurrent.futures.ProcessPoolExecutor(len(labs), context, runner.init_worker, (free,))
-        for future in concurrent.futures.as_completed(
-            [pool.submit(runner.run_in_worker, draw(seed)) for seed in seeds]
-        ):
-            rows.append(future.result())
-            print(table(rows[-1:]), flush=True)
-            _write(rows, OUTPUT_DIR / "result.json")
-        pool.shutdown()
-    finally:
-        # Workers are left only if this run was interrupted.
-        for process in multiprocessing.active_children():
-            process.terminate()
-            process.join(30)
-        for lab in labs:
-            fleet.down(lab)
-        print(f"\n{table(rows)}\n\n{summary(rows)}", flush=True)
+    with fleet.temporary(*labs):
+        try:
+            pool = concurrent.futures.ProcessPoolExecutor(len(labs), context, runner.init_worker, (free,))
+            for future in concurrent.futures.as_completed(
+                [pool.submit(runner.run_in_worker, draw(seed)) for seed in seeds]
+            ):
+                rows.append(future.result())
+                print(table(rows[-1:]), flush=True)
+                _write(rows, OUTPUT_DIR / "result.json")
+            pool.shutdown()
+        finally:
+            # Workers are left only if this run was interrupted.
+            for process in multiprocessing.active_children():
+                process.terminate()
+                process.join(30)
+            print(f"\n{table(rows)}\n\n{summary(rows)}", flush=True)
     return 1 if len(rows) < len(seeds) or any(row.problems for row in rows) else 0
 
 

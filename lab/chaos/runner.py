@@ -120,14 +120,12 @@ def repeat(
     lab, results = from_environment(), []
     shutil.rmtree(directory, ignore_errors=True)
     exit_on_sigterm()
-    try:
+    with fleet.temporary(lab):
         runner = ChaosRunner(lab, directory)
         begin(runner)
         for number in range(1, count + 1):
             results.append(action(runner, number))
             print(f"{number:3} {results[-1]}", flush=True)
-    finally:
-        fleet.down(lab)
     return results
 
 

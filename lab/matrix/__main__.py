@@ -237,7 +237,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     failed_faults, seconds = [], []
     begin = time.monotonic()
     exit_on_sigterm()
-    try:
+    with fleet.temporary(matrix.lab):
         matrix.set_up()
         for fault in selected:
             problems, duration = matrix.run(fault)
@@ -245,8 +245,6 @@ def main(argv: Sequence[str] | None = None) -> int:
             if problems:
                 failed_faults.append(fault.name)
             print(f"{fault.name:<58} {duration:5.1f} s  {'; '.join(problems) or 'ok'}", flush=True)
-    finally:
-        fleet.down(matrix.lab)
     print(
         f"\n{len(selected) - len(failed_faults)} of {len(selected)} faults judged exactly; preflight took "
         f"{statistics.median(seconds):.1f} s at the median, {max(seconds):.1f} s at most; "

@@ -148,7 +148,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     shutil.rmtree(directory, ignore_errors=True)
     exit_on_sigterm()
     sys.setswitchinterval(0.001)  # a thread of this process forwards the delayed packets
-    try:
+    with fleet.temporary(lab):
         cluster = Cluster(lab, directory, options.block_ms)
         try:
             Soak(cluster, record, options).run(directory)
@@ -157,8 +157,6 @@ def main(argv: Sequence[str] | None = None) -> int:
         finally:
             (directory / "record.json").write_text(json.dumps(dataclasses.asdict(record)), encoding="utf-8")
             cluster.save_journals()
-    finally:
-        fleet.down(lab)
     conditions = f"{options.block_ms} ms blocks, {options.rtt_ms:g} ms RTT, {options.rate:g} transactions a second"
     picture.draw(record, f"{chain.binary(lab).name}: {conditions}", directory / "soak.png")
     failed, lost = sum(bool(each.error) for each in record.requests), sum(each.is_lost for each in record.requests)
