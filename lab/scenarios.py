@@ -3,8 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Run the Molecule scenarios: `python3 -m lab.scenarios [--extended] [NAME ...]`.
 
-Every scenario runs even if an earlier one failed, and its output is printed in one piece. The table at the end has the
-duration of each. LABS scenarios run in parallel, each in its own lab: a migration waits so often that a single one
+Every scenario runs even if an earlier one failed, and its output is printed in one piece. The summary has the cause of
+each failure. LABS scenarios run in parallel, each in its own lab: a migration waits so often that a single one
 leaves half of two cores idle.
 
 An extended run skips the scenarios that have passed with the same code, so it resumes after an interruption.
@@ -16,16 +16,18 @@ import concurrent.futures
 import hashlib
 import os
 import queue
+import shlex
 import subprocess
 import sys
 import time
 from collections.abc import Sequence
 from pathlib import Path
-from typing import NamedTuple
+from xml.etree import ElementTree
 
-from lab import execution, fleet
+from lab import claims, execution, fleet
 from lab.errors import LabError
 from lab.network import parallel_labs
+from lab.results import Result, exit_code, format_summary
 from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
@@ -43,14 +45,6 @@ _LONGEST = (
 )  # fmt: skip
 
 
-class Result(NamedTuple):
-    """The exit code and duration of a scenario."""
-
-    name: str
-    code: int
-    seconds: float
-
-
 def find(directory: Path) -> list[str]:
     """Return the names of the scenarios in a `molecule` directory, longest first."""
     names = {path.parent.name for path in directory.glob("*/molecule.yml")}
@@ -63,51 +57,80 @@ def select(known: Sequence[str], argv: Sequence[str]) -> list[str]:
     return named or [name for name in known if "--extended" in argv or name in REGULAR]
 
 
-def _find_progress_dir() -> Path:
-    """Return the directory with a file for each scenario that has passed with today's code and variables."""
-    digest = hashlib.sha256(repr([os.environ.get(name) for name in _VARIABLES]).encode())
+def _is_input(path: str, scenario: str) -> bool:
+    """Return whether a file of the checkout can change the result of a scenario."""
+    if path.startswith("molecule/") and path.count("/") > 1:
+        return path.startswith(f"molecule/{scenario}/") or path.endswith(("default/create.yml", "default/destroy.yml"))
+    if path.startswith("tests/"):
+        return scenario == "released" and path.startswith("tests/unit/released/")
+    return not path.endswith(".md") and not path.startswith(("docs/", "changelogs/"))
+
+
+def _list_pass_files(names: Sequence[str]) -> dict[str, Path]:
+    """Return for each scenario the file that exists once it has passed with today's code and variables."""
+    variables = [os.environ.get(name) for name in _VARIABLES]
     listed = run(["git", "-C", str(CHECKOUT), "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
-    for name in sorted({*listed.stdout.split("\0"), os.environ.get("EVNODE_BINARY", "")}):
-        if (CHECKOUT / name).is_file() and not name.endswith(".md"):
-            digest.update(name.encode() + b"\0" + (CHECKOUT / name).read_bytes())
-    return CHECKOUT / "build" / "extended" / digest.hexdigest()[:12]
+    hashes = [
+        (path, hashlib.sha256((CHECKOUT / path).read_bytes()).digest())
+        for path in sorted({*listed.stdout.split("\0"), os.environ.get("EVNODE_BINARY", "")})
+        if (CHECKOUT / path).is_file()
+    ]
+    files = {}
+    for name in names:
+        inputs = repr([variables, [(path, digest) for path, digest in hashes if _is_input(path, name)]])
+        files[name] = CHECKOUT / "build" / "extended" / f"{name}-{hashlib.sha256(inputs.encode()).hexdigest()[:12]}"
+    return files
+
+
+def judge(name: str, code: int, output: str, report: Path) -> Result:
+    """Derive a scenario's result from Molecule's exit code and output, and from pytest's JUnit report if it has one."""
+    cases = list(ElementTree.parse(report).iter("testcase")) if report.exists() else []
+    if code != 0:
+        cause = [
+            line
+            for case in cases
+            for problem in (*case.iter("failure"), *case.iter("error"))
+            for line in (case.attrib["name"], *problem.get("message", "").splitlines())
+        ]
+        lines = output.splitlines()
+        cause = cause or [line for line in lines if "fatal:" in line or "ERROR" in line] or lines[-10:]
+        return Result(name, "FAILED", cause=[line for line in cause if line.strip()])
+    reasons = [skipped.get("message", "") for case in cases for skipped in case.iter("skipped")]
+    if cases and len(reasons) == len(cases):
+        return Result(name, "skipped", remark=reasons[0])
+    return Result(name, "passed", remark=f"{len(reasons)} of {len(cases)} cases skipped" if reasons else "")
 
 
 def _run(name: str, lab: Settings) -> Result:
     bin_dir = Path(sys.executable).parent
     argv = [str(bin_dir / "molecule"), "test", "--scenario-name", name]
     if name != "default":
-        # The next scenario takes the lab down, which is faster without a playbook.
+        # Taking the lab down is faster without a playbook.
         argv += ["--destroy", "never"]
-    path = f"{bin_dir}{os.pathsep}{os.environ.get('PATH', '')}"
+    log, report = (CHECKOUT / "build" / "scenarios" / f"{name}.{kind}" for kind in ("log", "xml"))
+    log.parent.mkdir(parents=True, exist_ok=True)
+    report.unlink(missing_ok=True)
+    variables = {
+        "PATH": f"{bin_dir}{os.pathsep}{os.environ.get('PATH', '')}",
+        "LAB_NAME": lab.name,
+        "LAB_INDEX": str(lab.index),
+        # Each case inherits the cluster of the one before, so further failures would only hide the first.
+        "PYTEST_ADDOPTS": f"--maxfail=1 --junitxml={shlex.quote(str(report))} {os.environ.get('PYTEST_ADDOPTS', '')}",
+    }
     begin = time.monotonic()
-    print(f"--- {name} begins", flush=True)
-    done = subprocess.run(
-        argv,
-        cwd=CHECKOUT,
-        env={**os.environ, "PATH": path, "LAB_NAME": lab.name, "LAB_INDEX": str(lab.index)},
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        errors="replace",
-        check=False,
-    )
-    print(f"\n--- {name}\n{done.stdout}", flush=True)
-    return Result(name, done.returncode, time.monotonic() - begin)
+    print(f"--- {name} begins; its output is in {log.relative_to(CHECKOUT)}", flush=True)
+    with (
+        log.open("wb") as file,
+        subprocess.Popen(argv, cwd=CHECKOUT, env=os.environ | variables, stdout=file, stderr=file) as process,
+    ):
+        claims.add_worker(lab, process.pid)
+    output = log.read_text(encoding="utf-8", errors="replace")
+    print(f"\n--- {name}\n{output}", flush=True)
+    return judge(name, process.returncode, output, report)._replace(seconds=time.monotonic() - begin)
 
 
-def table(results: Sequence[Result]) -> str:
-    """Format one line per scenario: name, outcome and seconds."""
-    width = max((len(result.name) for result in results), default=0)
-    lines = []
-    for result in results:
-        outcome = "passed" if result.code == 0 else f"FAILED ({result.code})"
-        lines.append(f"{result.name:<{width}}  {outcome:<12} {result.seconds:7.1f} s")
-    return "\n".join(lines)
-
-
-def _run_all(names: Sequence[str], labs: Sequence[Settings], progress: Path | None) -> list[Result]:
-    """Run each scenario in the next free lab, and record in `progress` that it has passed."""
+def _run_all(names: Sequence[str], labs: Sequence[Settings], pass_files: dict[str, Path]) -> list[Result]:
+    """Run each scenario in the next free lab."""
     free: queue.SimpleQueue[Settings] = queue.SimpleQueue()
     for lab in labs:
         free.put(lab)
@@ -118,34 +141,35 @@ def _run_all(names: Sequence[str], labs: Sequence[Settings], progress: Path | No
             # A new lab would otherwise inherit the host count and the layout of the existing one.
             fleet.down(lab)
             result = _run(name, lab)
-            if progress and result.code == 0:
-                progress.mkdir(parents=True, exist_ok=True)
-                (progress / name).touch()
+            if name in pass_files and result.outcome == "passed":
+                pass_files[name].parent.mkdir(parents=True, exist_ok=True)
+                pass_files[name].touch()
+            fleet.down(lab)  # an idle cluster would slow down the scenarios that are still running
             return result
         except LabError as error:
-            print(f"\n--- {name}\n{error}", flush=True)
-            return Result(name, 1, 0.0)
+            return Result(name, "FAILED", cause=[str(error)])
         finally:
             free.put(lab)
 
-    with concurrent.futures.ThreadPoolExecutor(len(labs)) as pool:
+    # In this order, an interrupted run stops its scenarios before it waits for their threads.
+    with concurrent.futures.ThreadPoolExecutor(len(labs)) as pool, fleet.temporary(*labs):
         return list(pool.map(run_in_free_lab, names))
 
 
 def main(argv: Sequence[str]) -> int:
-    """Run the selected scenarios, and return 0 if all passed."""
+    """Run the selected scenarios, and return 0 if none failed."""
     known = find(CHECKOUT / "molecule")
     unknown = sorted(set(argv) - {*known, "--extended"})
     if unknown:
         print(f"no such scenario: {', '.join(unknown)}; there are: {', '.join(known)}", file=sys.stderr)
         return 2
-    selected, progress, passed = select(known, argv), None, []
+    selected, pass_files = select(known, argv), {}
     if "--extended" in argv:
         os.environ["LAB_EXTENDED"] = "1"
-        progress = _find_progress_dir()
-        passed = [name for name in selected if (progress / name).exists()]
+        pass_files = _list_pass_files(selected)
+    passed = [name for name, path in pass_files.items() if path.exists()]
     if passed:
-        print(f"passed earlier: {', '.join(passed)}; remove {progress} to repeat them", flush=True)
+        print(f"passed earlier: {', '.join(passed)}; remove build/extended to repeat them", flush=True)
     names = [name for name in selected if name not in passed]
     if not names:
         return 0
@@ -153,18 +177,19 @@ def main(argv: Sequence[str]) -> int:
     if needs_client and execution.find_binary(CHECKOUT) is None:
         print(f"{', '.join(needs_client)}: no execution client here; run `make geth` first", file=sys.stderr)
         return 2
-    labs = parallel_labs(from_environment(), min(len(names), int(os.environ.get("LABS") or 2)))
-    exit_on_sigterm()
-    try:
-        results = _run_all(names, labs, progress)
-        print(f"\n{table(results)}", flush=True)
-    finally:
-        for lab in labs:
-            fleet.down(lab)
     if not argv:
         print(f"not run: {', '.join(sorted({*known} - {*names}))}; `make test-extended` runs them", flush=True)
-    return 1 if any(result.code != 0 for result in results) else 0
+    fleet.check_machine()
+    fleet.remove_abandoned()  # frees their networks
+    labs = parallel_labs(from_environment(), min(len(names), int(os.environ.get("LABS") or 2)))
+    exit_on_sigterm()
+    results = _run_all(names, labs, pass_files)
+    print(f"\n{format_summary(results)}", flush=True)
+    return exit_code(results)
 
 
 if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))
+    try:
+        sys.exit(main(sys.argv[1:]))
+    except LabError as lab_error:
+        sys.exit(f"FAILED before the first scenario: {lab_error}")

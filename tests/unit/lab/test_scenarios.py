@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import subprocess
+import sys
 
 import pytest
 
@@ -43,6 +44,8 @@ def run(tmp_path, monkeypatch):
     monkeypatch.setattr(scenarios, "find", lambda _directory: KNOWN)
     monkeypatch.setattr(scenarios, "exit_on_sigterm", lambda: None)
     monkeypatch.setattr(scenarios.fleet, "down", lambda _lab: None)
+    monkeypatch.setattr(scenarios.fleet, "check_machine", lambda: None)
+    monkeypatch.setattr(scenarios.claims, "DIRECTORY", tmp_path / "build")
     monkeypatch.setenv("LABS", "1")
     monkeypatch.setenv("LAB_EXTENDED", "")
 
@@ -53,7 +56,7 @@ def run(tmp_path, monkeypatch):
             started.append(name)
             if isinstance(outcomes.get(name), BaseException):
                 raise outcomes[name]
-            return scenarios.Result(name, outcomes.get(name, 0), 1.0)
+            return scenarios.Result(name, outcomes.get(name, "passed"), 1.0)
 
         monkeypatch.setattr(scenarios, "_run", run_scenario)
         return scenarios.main(argv), started
@@ -61,14 +64,14 @@ def run(tmp_path, monkeypatch):
     return run_main
 
 
-@pytest.mark.parametrize("failure", [2, LabError("the lab is stuck")])
+@pytest.mark.parametrize("failure", ["FAILED", LabError("the lab is stuck")])
 def test_a_failure_does_not_stop_the_other_scenarios(run, failure):
     assert run(migrate=failure) == (1, ["migrate", "gates"])
 
 
 def test_an_extended_run_resumes_with_what_has_not_passed(run):
     with pytest.raises(KeyboardInterrupt):
-        run("--extended", migrate=2, gates=KeyboardInterrupt())
+        run("--extended", migrate="FAILED", gates=KeyboardInterrupt())
     assert run("--extended") == (0, ["migrate", "gates"])
     assert run("--extended") == (0, [])
     assert run() == (0, ["migrate", "gates"])
@@ -101,3 +104,38 @@ def test_no_scenario_starts_without_a_free_network(run, monkeypatch):
     monkeypatch.setattr(network, "owner_of", lambda _uplink: "other")
     with pytest.raises(LabError, match="no free network"):
         run()
+
+
+def test_an_edit_to_one_scenario_repeats_only_that_one(run, tmp_path):
+    run("--extended")
+    for path, repeated in [("molecule/gates/test.py", ["gates"]), ("tests/test.py", []), ("molecule/all.py", KNOWN)]:
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).touch()
+        assert run("--extended") == (0, repeated)
+
+
+def test_a_skipped_scenario_has_not_passed(run):
+    assert run("--extended", gates="skipped") == (0, KNOWN)
+    assert run("--extended") == (0, ["gates"])
+
+
+@pytest.mark.parametrize(
+    ("body", "outcome", "text"),
+    [
+        ("pytest.skip('no reth')", "skipped", "no reth"),
+        ("pass", "passed", "1 of 2 cases skipped"),
+        ("raise OSError('no quorum' + 100 * '\\nmore')", "FAILED", "test_b\nFAILED one: OSError: no quorum"),
+    ],
+)
+def test_the_summary_tells_what_pytest_found(tmp_path, body, outcome, text):
+    (tmp_path / "test_it.py").write_text(f"import pytest\ndef test_a(): pytest.skip('no reth')\ndef test_b(): {body}\n")
+    argv = [sys.executable, "-m", "pytest", "--disable-plugin-autoload", "--junitxml=report.xml"]
+    code = subprocess.run(argv, cwd=tmp_path, check=False).returncode
+    result = scenarios.judge("one", code, "", tmp_path / "report.xml")
+    summary = scenarios.format_summary([result])
+    assert result.outcome == outcome and text in summary and summary.count("\n") < 40
+
+
+def test_a_failure_outside_pytest_is_taken_from_the_output(tmp_path):
+    result = scenarios.judge("one", 2, "fatal: no quorum" + 100 * "\ndestroy", tmp_path / "none.xml")
+    assert (result.outcome, result.cause) == ("FAILED", ["fatal: no quorum"])
