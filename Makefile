@@ -254,7 +254,7 @@ model: $(VENV)/.ready ## model-check the cutover and the rollback with five memb
 	$(PYTHON) -m lab.model
 
 # These need the test packages, not only those of a lab.
-conformance scenarios bench bench-clients chaos trips stalls changes leaders snapshots power preflight-matrix: $(VENV)/.ready
+conformance scenarios bench bench-clients chaos preflight-matrix: $(VENV)/.ready
 
 .PHONY: conformance
 conformance: standin ## test the behaviour of the stand-in node, or of EVNODE_BINARY
@@ -321,8 +321,6 @@ conformance-and-scenarios:
 proxy-image:
 	LAB_PACKAGES=haproxy $(NICE) $(LAB) image >/dev/null
 
-stalls leaders snapshots power: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
-
 .PHONY: bench
 bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(call own-lab,bench) $(BIN)/python -m lab.bench $(call count,--runs) --against "$(AGAINST)"
@@ -333,38 +331,29 @@ bench-clients: export LAB_HOSTS := $(if $(LAB_EXECUTION),5,3)
 bench-clients: standin ## only the second part of bench: what clients of the proxy see; N=5 [LAB_EXECUTION="geth on node-1"]
 	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(PYTHON) -m lab.bench_clients $(call count,--runs)
 
-.PHONY: chaos
-chaos: standin ## inject faults into runs; N=77 SEED=0 LABS=2 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,chaos) $(PYTHON) -m lab.chaos $(call count,--cases)
+CHAOS_runs = $(PYTHON) -m lab.chaos $(call count,--cases)
+CHAOS_trips = $(PYTHON) -m lab.chaos.trips --block-ms $(BLOCK_MS) $(call count,--trips)
+CHAOS_changes = $(PYTHON) -m lab.chaos.changes $(call count,--changes)
+CHAOS_stalls = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.stalls
+CHAOS_leaders = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.leaders --block-ms $(BLOCK_MS) $(call count,--kills)
+CHAOS_snapshots = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.snapshots --block-ms $(BLOCK_MS) $(call count,--elections)
+CHAOS_power = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.power --block-ms $(BLOCK_MS) $(call count,--losses)
+THREE_HOSTS := LAB_HOSTS=$(or $(LAB_HOSTS),3)
+OTHER_KINDS := trips changes stalls leaders snapshots power
+KIND ?= runs
 
-.PHONY: trips
-trips: standin ## migrate and roll back one chain N times; N=10 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,trips) $(PYTHON) -m lab.chaos.trips --block-ms $(BLOCK_MS) $(call count,--trips)
+.PHONY: chaos $(OTHER_KINDS)
+chaos: standin ## inject faults; KIND=runs|trips|changes|stalls|leaders|snapshots|power N=… [EVNODE_BINARY=… DA_COMMAND=…]
+	$(if $(CHAOS_$(KIND)),,$(error KIND=$(KIND) is not one of: runs $(OTHER_KINDS)))
+	LAB_NAME=$(call own-lab,$(KIND)) $(CHAOS_$(KIND)) $(S)
 
-.PHONY: stalls
-stalls: standin ## freeze one node briefly during cutovers [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,stalls) $(PYTHON) -m lab.chaos.stalls
-
-.PHONY: leaders
-leaders: standin ## kill the leader while it replicates a block, N times for each RTT; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,leaders) $(PYTHON) -m lab.chaos.leaders --block-ms $(BLOCK_MS) $(call count,--kills)
-
-.PHONY: snapshots
-snapshots: standin ## elect a member that has blocks only in a Raft snapshot, N times; N=5 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,snapshots) $(PYTHON) -m lab.chaos.snapshots --block-ms $(BLOCK_MS) $(call count,--elections)
-
-.PHONY: power
-power: standin ## cut the power of all members N times, losing unflushed data; N=20 BLOCK_MS=1000 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,power) $(PYTHON) -m lab.chaos.power --block-ms $(BLOCK_MS) $(call count,--losses)
+$(OTHER_KINDS):
+	$(MAKE) chaos KIND=$@ LAB_NAME=$(call own-lab,$@)
 
 .PHONY: soak
 soak: BLOCK_MS = 250
 soak: $(VENV)/.ready ## inject faults into a busy chain, without an operator; MINUTES=60 EVNODE_BINARY=… DA_COMMAND=… [RETH_BINARY=…]
 	LAB_NAME=$(call own-lab,soak) $(PYTHON) -m lab.soak --minutes $(or $(MINUTES),60) --block-ms $(BLOCK_MS) --seed $(SEED) $(S)
-
-.PHONY: changes
-changes: standin ## change a cluster's membership N times; N=10 [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,changes) $(PYTHON) -m lab.chaos.changes $(call count,--changes)
 
 .PHONY: preflight-matrix
 preflight-matrix: standin ## plant one fault at a time and check what preflight reports; S="WORDS ..." selects some
