@@ -55,7 +55,6 @@ $(VENV)/.lab: requirements.txt requirements/go.txt
 	touch $@
 
 $(VENV)/.ready: $(VENV)/.lab requirements/test.txt requirements/lint.txt
-	.ci/tools test
 	# Most files of these packages are never imported.
 	$(BIN)/pip install --quiet --no-compile -r requirements/test.txt -r requirements/lint.txt
 	touch $@
@@ -132,12 +131,8 @@ LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint
 
 .PHONY: lint
 lint: $(VENV)/.release ## run all linters
+	.ci/tools lint
 	$(NICE) $(MAKE) $(TOGETHER) $(LINTERS)
-
-# Skips the linters that install their own tools, or take longer than all the others.
-.PHONY: quick-lint
-quick-lint: $(VENV)/.ready
-	$(NICE) $(MAKE) $(TOGETHER) $(filter-out sanity lint-galaxy,$(LINTERS))
 
 .PHONY: lint-style
 lint-style:
@@ -223,12 +218,10 @@ unit-systemd:
 	if [ ! -x "$$python" ]; then python=$(BIN)/python; fi
 	$(NICE) $$python $(PYTEST) $(IN_SYSTEMD)
 
-# All other unit tests, with the main Python only, in two parts.
-.PHONY: unit-members unit-others
-unit-members:
-	$(NICE) $(BIN)/python $(PYTEST) tests/unit/plugins/module_utils $(addprefix --ignore=,$(IN_SYSTEMD))
-unit-others:
-	$(NICE) $(BIN)/python $(PYTEST) --ignore=tests/unit/plugins/module_utils
+# With the main Python only.
+.PHONY: unit-fast
+unit-fast:
+	$(NICE) $(BIN)/python $(PYTEST) -rfE $$(sed -n 's|^[a-z].*|--ignore=tests/unit/&|p' tests/unit/slow.txt)
 
 .PHONY: unit-oldest unit-next
 unit-oldest unit-next: unit-%:
@@ -265,20 +258,25 @@ scenarios: standin ## run the Molecule scenarios of CI, or those in S="NAME ..."
 	.ci/tools
 	$(BIN)/python -m lab.scenarios $(S)
 
-# The best coverage for the time: a whole migration with its rollback, and cutovers that are made to fail.
-QUICK_SCENARIOS := migrate gates
+# Tests with real clocks mostly wait, and the others run under nice to leave them the CPU.
+SUITE := NICE='nice -n 10' $(BIN)/python -m lab.suite
 
 .PHONY: test
-test: ## run the quick suite: linters, unit tests with one Python, model check, two scenarios
-	.ci/tools test
-	$(call together,$(VENV)/.ready standin image,quick-scenarios unit-systemd unit-members unit-others model quick-lint)
+test: $(VENV)/.ready ## run the fast unit tests and, as root, one migration with its rollback
+	.ci/tools lab
+	$(SUITE) --if-lab migration unit-fast
+
+.PHONY: migration
+migration: standin
+	PYTEST_ADDOPTS='-m quick' LAB_BYTECODE=1 $(BIN)/python -m lab.scenarios migrate
 
 # The role tests take the most CPU time, and the scenarios already run the roles with a recent ansible-core.
 .PHONY: test-all
 test-all: export LEFT_OUT_next := tests/unit/roles
 test-all: ## run what CI runs: linters, unit tests, model check, conformance, scenarios
 	.ci/tools
-	$(call together,$(VENV)/.release standin image,lint unit conformance-and-scenarios)
+	$(MAKE) --jobs=3 --output-sync=target $(VENV)/.release standin image
+	$(SUITE) lint unit conformance-and-scenarios
 
 .PHONY: test-extended
 test-extended: ## run every scenario and case that has not passed with this code yet; S="NAME ..." selects some
@@ -291,20 +289,6 @@ list-scenarios:
 	names=$$(printf '"%s",' $(patsubst molecule/%/molecule.yml,%,$(wildcard molecule/*/molecule.yml)))
 	echo "[$${names%,}]"
 
-# Build the prerequisites (1), then run the tests (2). Tests with real clocks mostly wait, and the others run under nice
-# to leave them the CPU.
-define together
-	$(MAKE) --jobs=3 --output-sync=target $(1) || { echo "make $@: FAILED before the first test"; exit 1; }
-	prepared=$$SECONDS
-	$(MAKE) --keep-going --jobs=3 --output-sync=target NICE='nice -n 10' $(2) || { echo "make $@: FAILED after $$SECONDS s; search for '***' above"; exit 1; }
-	echo "make $@: passed in $$SECONDS s, $$prepared s of them to install and build"
-endef
-
-# Has no prerequisites, so that it starts first. `+` makes it print without buffering.
-.PHONY: quick-scenarios
-quick-scenarios:
-	+$(BIN)/python -m lab.scenarios $(QUICK_SCENARIOS)
-
 .PHONY: defects
 defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; N=200 SEED=0
 	$(PYTHON) -m lab.defects $(call count,--defects) --seed $(SEED)
@@ -313,7 +297,7 @@ defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; 
 conformance-and-scenarios:
 	status=0
 	$(MAKE) --jobs=2 conformance proxy-image || status=1
-	$(MAKE) --output-sync=none scenarios || status=1
+	$(MAKE) scenarios || status=1
 	exit $$status
 
 # Built in advance, or a lab would wait for it.

@@ -129,7 +129,9 @@ def _build(cache: Path, target: Path, spec: Spec) -> None:
     for left in cache.glob("building-*"):
         shutil.rmtree(left)
     mirror = _mirror(spec.suite)
-    print(f"building the host image once ({spec.suite} from {mirror or 'the default mirror'}), about a minute", flush=True)
+    print(
+        f"building the host image once ({spec.suite} from {mirror or 'the default mirror'}), about a minute", flush=True
+    )
     work = Path(tempfile.mkdtemp(prefix="building-", dir=cache))
     root = work / "root"
     try:

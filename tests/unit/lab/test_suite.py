@@ -1,0 +1,42 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""The summary that `make test` and `make test-all` end with."""
+
+from __future__ import annotations
+
+import pytest
+
+from lab import suite
+
+MAKEFILE = """
+.SILENT:
+unit:; echo '3 passed, 1 skipped in 0.1s'; echo '== 4 passed in 61.0s (0:01:01) =='; seq 100
+migration:; echo 'FAILED migrate: no quorum'; seq 100; false
+lint:; seq 100; echo 'a.py:1: too long'; false
+"""
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch, capsys):
+    (tmp_path / "Makefile").write_text(MAKEFILE)
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.delenv("MAKEFLAGS", raising=False)
+    return lambda *argv: (suite.main(argv), "\n".join(capsys.readouterr().out.splitlines()[-50:]))
+
+
+def test_the_last_lines_have_the_cause_of_every_failure(run, monkeypatch):
+    monkeypatch.setattr(suite, "find_lab_problem", lambda: None)
+    code, tail = run("--if-lab", "migration", "unit", "lint")
+    assert code == 1
+    assert "FAILED migration: migrate: no quorum" in tail and "FAILED lint: a.py:1: too long" in tail
+
+
+@pytest.mark.parametrize(("ci", "expected"), [("", 0), ("true", 1)])
+def test_without_root_the_lab_is_skipped_which_fails_only_in_ci(run, monkeypatch, ci, expected):
+    monkeypatch.setenv("CI", ci)
+    monkeypatch.setattr(suite.os, "geteuid", lambda: 1000)
+    code, tail = run("--if-lab", "migration", "unit")
+    assert code == expected and "as root" in tail and "7 passed, 1 skipped" in tail
+    assert tail.endswith("WITHOUT migration.") is not bool(ci)
