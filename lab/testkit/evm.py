@@ -10,7 +10,7 @@ from lab.errors import LabError
 from lab.execution.traffic import InclusionReport, Sender
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import history
+from lab.testkit import history, power
 
 
 def wait_for_equal_heads(lab: Settings) -> int:
@@ -39,13 +39,13 @@ def common_block_hash(lab: Settings, height: int) -> str:
 
 def forward_to_leader(lab: Settings, sender: Sender) -> int:
     """Forward the transactions that are pending on a follower's client to the leader's, and return their number."""
-    (leader,) = history.leaders(lab)
-    if leader == sender.host.name:
+    leader = power.wait_for_leader(lab)
+    if leader == sender.host:
         return 0
     waiting = sender.check_inclusion(sender.host).missing
     for sent in waiting:
         raw = execution.call_rpc(sender.host, "eth_getRawTransactionByHash", sent.hash)
-        execution.call_rpc(lab.host(leader), "eth_sendRawTransaction", raw)
+        execution.call_rpc(leader, "eth_sendRawTransaction", raw)
     return len(waiting)
 
 

@@ -18,7 +18,7 @@ import pytest
 from lab import chain, fleet, machine
 from lab.settings import Settings
 from lab.shell import wait_for
-from lab.testkit import history
+from lab.testkit import history, power
 from lab.testkit.checkpoint import Checkpoints, leftovers
 from lab.testkit.disk import Baseline, runtime_state
 from lab.testkit.playbook import Controller, Outcome
@@ -184,7 +184,7 @@ def _lose_the_first_leader(lab: Settings) -> None:
 
     One of the other two lacks the latest blocks, so only the third can be elected, and only after both have timed out.
     """
-    (first,) = history.leaders(lab)
+    first = power.wait_for_leader(lab).name
     unit, behind = f"{lab.layout.unit}.service", next(host for host in lab.hosts if host.name != first)
     tip = history.height(lab, lab.host(first)) or 0
     machine.execute(behind, ["systemctl", "kill", "--signal=STOP", unit])
