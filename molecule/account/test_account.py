@@ -20,6 +20,7 @@ from lab.testkit import account, history
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
+BYTECODE = False  # root must load only the code that it would load on a real host
 SETTINGS = {"evnode_seed": "copy"}
 
 
