@@ -9,7 +9,6 @@ AWX jobs create a cluster with approval, and the installed collection a second o
 from __future__ import annotations
 
 import json
-import re
 import shutil
 from collections.abc import Callable
 from pathlib import Path
@@ -57,11 +56,6 @@ def workflow(lab: Settings, directory: Path) -> Workflow:
     return result
 
 
-def without_load_warnings(output: str) -> str:
-    """Remove the warnings that only a busy machine causes."""
-    return re.sub(r".*WARN .*\[(slow-tasks|jitter)\].*\n( {17}.*\n)*", "", output).replace("warnings,", "warning,")
-
-
 @pytest.fixture(scope="module")
 def migration(lab: Settings, workflow: Workflow) -> int:
     """Run the approved plan, and return the height at which the traffic started."""
@@ -70,43 +64,31 @@ def migration(lab: Settings, workflow: Workflow) -> int:
     code, output = workflow.job("migrate")
     traffic.stop(lab)
     assert code == 0, output
-    assert len(without_load_warnings(output).splitlines()) <= 40, output
+    assert "TASK [" not in output, output
     return first
 
 
-def plan_words(controller: Controller) -> list[str]:
-    """Return the migration plan as this controller prints it, without figures and commands."""
-    outcome = controller.run("plan", "--tags", "plan")
-    assert outcome.code == 0, outcome.tail()
-    text = without_load_warnings(outcome.log.read_text(encoding="utf-8")).replace(str(controller.directory), "")
-    text, commands = re.subn(r"ansible-playbook .*migrate.*", "", text)
-    assert commands == 2, text  # to migrate, and to roll back
-    text = re.sub(r"/\S+/(?=docs/)", "", text)  # links lead to where the collection is installed
-    # Compare words, not lines, because the length of a figure changes where the plan wraps.
-    return re.sub(r"[0-9][0-9.]*", "0", text).split()
-
-
-def test_installed_collection_prints_the_same_plan_as_the_checkout(
-    lab: Settings, directory: Path, installed: Controller
+def test_installed_collection_has_the_same_plan_as_the_checkout(
+    lab: Settings, directory: Path, installed: Controller, workflow: Workflow
 ) -> None:
-    """Both are set up as in the README: the checkout's ansible.cfg, or two variables and no ansible.cfg."""
-    ansible = ansible_binary("ansible-playbook", NEWEST)
-    checkout = Controller(lab, directory / "from-checkout", ansible=ansible)
-    del checkout.environment["ANSIBLE_STDOUT_CALLBACK"]
+    """It is set up as in the README, with two variables and no ansible.cfg."""
     from_tarball = Controller(
         lab,
         directory / "from-tarball",
         playbook="evnode.sequencer_ha.migrate",
-        ansible=ansible,
+        ansible=ansible_binary("ansible-playbook", NEWEST),
         cwd=directory / "empty",
         collections=directory / "collections",
+        settings={"evnode_intake_ports": workflow.artifacts["evnode_intake_ports"]},
     )
     del from_tarball.environment["ANSIBLE_CONFIG"]
     from_tarball.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
     from_tarball.environment["ANSIBLE_CALLBACKS_ENABLED"] = "evnode.sequencer_ha.report"
-    lines = plan_words(from_tarball)
-    assert "Cutover: stop" in " ".join(lines)
-    assert lines == plan_words(checkout)
+    outcome = from_tarball.run_tags("preflight,plan")
+    report = from_tarball.report()
+    assert report["plan"]["fingerprint"] == workflow.artifacts["evnode_approved_plan"]
+    assert "evnode.sequencer_ha." in report["commands"]["rollback"]
+    assert "Cutover: stop" in outcome.text and "TASK [" not in outcome.text, outcome.tail()
 
 
 def test_cluster_continues_at_the_next_block(
