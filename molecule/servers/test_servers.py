@@ -96,19 +96,11 @@ def test_status_reports_it_and_a_second_run_changes_nothing(controller: Controll
         assert outcome.text.count("WARNING: node-") == outcome.text.count("WARNING: node-3 has no Raft firewall") > 0
 
 
-def test_a_run_without_tags_adds_the_firewall_once_nft_is_installed(lab: Settings, controller: Controller) -> None:
-    host = lab.host("node-3")
-    machine.execute(host, ["mv", "/root/nft", "/usr/sbin/nft"])
-    outcome = controller.run("with-nft")
-    assert outcome.code == 0, outcome.errors()
-    assert controller.report()["missing_protections"] == []
-    assert "evnode_raft_" in machine.execute(host, ["nft", "list", "tables"]).stdout
-
-
 def test_the_proxy_is_installed_in_spite_of_apt_and_needs_no_limit_on_members(
     lab: Settings, controller: Controller
 ) -> None:
     ufw, firewalld, other = lab.hosts
+    machine.execute(other, ["mv", "/root/nft", "/usr/sbin/nft"])
     machine.execute(other, ["sh", "-ec", BROKEN_APT], timeout=180)
     machine.execute(ufw, ["sh", "-ec", "ufw allow 9310/tcp; ufw limit 9090/tcp"])
     ports = ["firewall-cmd", "--add-port=9090/tcp", "--add-port=9310/tcp"]
@@ -117,16 +109,21 @@ def test_the_proxy_is_installed_in_spite_of_apt_and_needs_no_limit_on_members(
     assert limited.code != 0 and "cannot reach TCP port 9090 of node-1" in limited.text, limited.errors()
     assert "without a limit on connections per source" in limited.text
     machine.execute(ufw, ["ufw", "allow", "9090/tcp"])
+
+
+def test_a_run_without_tags_adds_the_proxy_and_the_missing_firewall(lab: Settings, controller: Controller) -> None:
     outcome = controller.run("proxy", *WITH_PROXY)
     assert outcome.code == 0 and "client proxy of" not in outcome.text, outcome.errors()
+    assert controller.report()["missing_protections"] == []
+    assert "evnode_raft_" in machine.execute(lab.host("node-3"), ["nft", "list", "tables"]).stdout
 
 
 @pytest.mark.parametrize(
     ("name", "commands"),
     [
-        ("node-1", ["ufw reload"] * 5),
         ("node-2", ["firewall-cmd --reload"] * 5),
         ("node-3", ["cd /usr/lib/*-linux-gnu; cp libssl.so.3 new; mv new libssl.so.3; needrestart -r a"]),
+        ("node-1", ["ufw reload"] * 5),  # the leader comes last, so that one transfer is enough
     ],
 )
 def test_upkeep_of_a_follower_loses_no_transaction(
