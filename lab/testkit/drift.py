@@ -72,7 +72,6 @@ PACKAGE = Change(
     f"{_UNIT}cp --preserve $BINARY /root/program\ncp --preserve --remove-destination /root/program $BINARY\n{_RESTART}",
     True,
 )
-ALL = (ROLE, PACKAGE, THOROUGH_ROLE, BACKUP, LOST_DIRECTORY)
 
 
 def apply(lab: Settings, hosts: Iterable[Host], change: Change) -> None:

@@ -1,5 +1,5 @@
 ---
-# Day-two operations on a running cluster: a rolling upgrade, and a lost machine.
+# A running cluster: upgrade, reboot, alerts, and hosts that are changed by other tools, restored, or off.
 verifier:
   name: testinfra
   directory: .

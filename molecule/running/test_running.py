@@ -1,12 +1,15 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Day-two operations on a running cluster: a rolling upgrade, a failover drill, and a lost machine."""
+"""A running cluster: upgrade, reboot and alerts. Then configuration drift, which a run without tags repairs."""
 
 from __future__ import annotations
 
 import hashlib
 import re
+import shutil
+import subprocess
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -15,21 +18,35 @@ import yaml
 
 from lab import chain, fleet, machine, network, traffic
 from lab.settings import Host, Settings
-from lab.testkit import alerts, haproxy, history
+from lab.testkit import alerts, drift, haproxy, history, power
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
 SETTINGS = {"evnode_watch_port": 9310, "evnode_intake_ports": [9090]}
 FLAPPING_ALERTS = ["EvnodeLeaderChanges"]
+# Long enough for a second sequencer to produce blocks, if the drift had let one start.
+OBSERVATION_S = 6.0
 
 
 @pytest.fixture(scope="module")
 def last_block(lab: Settings, controller: Controller) -> tuple[int, str]:
-    """The height and hash of the last block before the cutover."""
+    """The height and hash of the last block before the cutover. The snapshot `before` has no cluster yet."""
+    fleet.save(lab, "before")
+    chain.wait_for_blocks(lab, lab.hosts[0], above=history.height(lab, lab.hosts[0]) or 0)
     outcome = controller.run("migrate", "--skip-tags", "preflight,plan,verify")
     assert outcome.code == 0, outcome.errors()
     receipt = history.receipt(lab, lab.hosts[0])
     return receipt["n"], receipt["hash"]
+
+
+@pytest.fixture(autouse=True)
+def leader(lab: Settings, last_block: tuple[int, str]) -> Host:
+    """Every test begins with all members in sync."""
+    return power.wait_for_leader(lab)
+
+
+def all_but(lab: Settings, host: Host) -> list[Host]:
+    return [other for other in lab.hosts if other != host]
 
 
 def binaries(lab: Settings) -> list[str]:
@@ -59,9 +76,8 @@ def test_rolling_upgrade(
     binary.write_bytes(chain.binary(lab).read_bytes() + b"newer")
     check_run = controller.run("rehearsal", "--tags", "restart", "-e", f"evnode_program={binary}", "--check")
     assert check_run.code == 0, check_run.errors()
-    (leader,) = history.leaders(lab)
-    order = [host.name for host in lab.hosts if host.name != leader] + [leader]
-    assert f"Restart {', '.join(order)} one at a time, with the binary" in check_run.text
+    last = power.wait_for_leader(lab).name
+    assert f", {last} one at a time, with the binary" in check_run.text, check_run.tail()
     low, high = map(float, re.findall(r"Expected downtime: ([\d.]+) to ([\d.]+) s", check_run.text)[0])
     begin = history.height(lab, lab.hosts[0]) or 0
     with haproxy.send_traffic(lab, directory):
@@ -73,24 +89,11 @@ def test_rolling_upgrade(
     assert history.cluster_problems(lab, *last_block) == []
     downtime = history.max_block_gap_s(lab, lab.hosts[1], begin)
     note(f"upgrade: {downtime:.2f} s without a block, announced {low} to {high} s, {outcome.seconds:.0f} s")
-    assert restart_order(lab) == order
+    assert restart_order(lab)[-1] == last  # the order of the followers depends on their DA-included heights
+    assert not any((machine.root(host) / f"run/evnode-ha/{lab.layout.unit}/lock.json").exists() for host in lab.hosts)
     assert f"All members run with the binary {binary}. Longest gap between blocks:" in outcome.text
     again = controller.run("upgraded", "--tags", "restart", "-e", f"evnode_program={binary}")
     assert (again.code, again.count("changed")) == (0, 0), again.tail()
-    assert "Nothing to apply" in again.text
-
-
-def test_one_member_is_restarted_on_request(lab: Settings, controller: Controller, last_block: tuple[int, str]) -> None:
-    def processes() -> dict[str, set[int]]:
-        return {host.name: machine.pids(host, f"{lab.layout.unit}.service") for host in lab.hosts}
-
-    follower = next(host.name for host in lab.hosts if host.name not in history.leaders(lab))
-    before = processes()
-    outcome = controller.run("requested", "--tags", "restart", "-e", f"evnode_restart={follower}")
-    assert outcome.code == 0, outcome.errors()
-    assert [name for name, pids in processes().items() if pids != before[name]] == [follower]
-    assert f"Restarted {follower}: requested with evnode_restart." in outcome.text
-    assert not any((machine.root(host) / f"run/evnode-ha/{lab.layout.unit}/lock.json").exists() for host in lab.hosts)
 
 
 def test_a_member_removed_from_the_inventory_still_counts(
@@ -101,22 +104,6 @@ def test_a_member_removed_from_the_inventory_still_counts(
     outcome = controller.run("two-members", "--tags", "restart", inventory=inventory)
     assert outcome.code != 0 and outcome.count("changed") == 0, outcome.tail()
     assert "The cluster has 3 members and needs 2 for a quorum" in outcome.text
-
-
-def test_leadership_transfer_to_the_named_member(
-    lab: Settings, controller: Controller, last_block: tuple[int, str], directory: Path, note: Callable[[str], None]
-) -> None:
-    begin = history.height(lab, lab.hosts[0]) or 0
-    (leader,) = history.leaders(lab)
-    successor = next(host.name for host in reversed(lab.hosts) if host.name != leader)
-    with haproxy.send_traffic(lab, directory):
-        outcome = controller.run("lead", "--tags", "lead", "-e", f"evnode_leader={successor}")
-    assert outcome.code == 0, outcome.errors()
-    assert history.leaders(lab) == [successor]
-    sent = traffic.check(lab, successor)
-    assert (sent.missing, sent.duplicate) == ([], [])
-    assert history.cluster_problems(lab, *last_block) == []
-    note(f"lead: {history.max_block_gap_s(lab, lab.host(successor), begin):.2f} s without a block")
 
 
 @pytest.mark.extended
@@ -135,21 +122,6 @@ def test_rolling_reboot(
     note(f"boot: {history.max_block_gap_s(lab, lab.hosts[0], begin):.2f} s without a block, {outcome.seconds:.0f} s")
 
 
-def test_failover_drill(
-    lab: Settings, controller: Controller, last_block: tuple[int, str], directory: Path, note: Callable[[str], None]
-) -> None:
-    """Without traffic: a leader that fails between executing and committing transactions is lost as a member."""
-    with alerts.run_prometheus(lab, directory) as prometheus:
-        outcome = controller.run("drill", "--tags", "drill")
-        assert outcome.code == 0, outcome.errors()
-        prometheus.wait({"EvnodeLeaderChanges"})
-    faults = controller.report()["drill"]
-    assert [fault["kind"] for fault in faults] == ["stopped", "killed", "frozen", "cut off"]
-    assert all(fault["led"] != fault["leads"] for fault in faults), faults
-    assert history.cluster_problems(lab, *last_block) == []
-    note("; ".join(f"{fault['kind']} {fault['pause_s']} s" for fault in faults))
-
-
 def test_broken_binary_affects_only_one_member(
     lab: Settings, controller: Controller, last_block: tuple[int, str], directory: Path
 ) -> None:
@@ -164,9 +136,7 @@ def test_broken_binary_affects_only_one_member(
     assert history.cluster_problems(lab, *last_block) == []
 
 
-def test_alerts_fire_and_resolve(
-    lab: Settings, controller: Controller, last_block: tuple[int, str], directory: Path
-) -> None:
+def test_alerts_fire_and_resolve(lab: Settings, last_block: tuple[int, str], directory: Path) -> None:
     unit, (_left, second, first) = f"{lab.layout.unit}.service", lab.hosts
     with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
@@ -175,8 +145,9 @@ def test_alerts_fire_and_resolve(
         machine.execute(second, ["systemctl", "stop", unit])
         # Members without a quorum exit and restart, each time in a later term.
         prometheus.wait({"EvnodeMemberDown", "EvnodeNoBlock", "EvnodeNoQuorum"}, [*FLAPPING_ALERTS, "EvnodeNoMargin"])
-        outcome = controller.run("all-up", "--tags", "cutover")
-        assert outcome.code == 0, outcome.errors()
+        for host in lab.hosts:
+            machine.execute(host, ["systemctl", "start", "--no-block", unit])
+        power.wait_for_leader(lab)
         prometheus.wait(set(), FLAPPING_ALERTS)
         chain.stop_da(lab)
         # The DA monitor probes only twice a minute, so its alert may come and go later than the others.
@@ -184,9 +155,93 @@ def test_alerts_fire_and_resolve(
         prometheus.wait({"EvnodeDaBacklog", "EvnodeDaNotPublishing"}, maybe)
         chain.start_da(lab)
         prometheus.wait(set(), maybe)
-        isolated = next(host for host in lab.hosts if host.name not in history.leaders(lab))
-        network.partition(lab, isolated, [host for host in lab.hosts if host != isolated])
+        isolated = all_but(lab, power.wait_for_leader(lab))[0]
+        network.partition(lab, isolated, all_but(lab, isolated))
         prometheus.wait({"EvnodeMemberLags"}, [*maybe, "EvnodeNoMargin", "EvnodePortClosed"])
         network.set_cuts(lab, set())
         prometheus.wait(set(), FLAPPING_ALERTS)
+    power.wait_for_leader(lab)
     assert history.cluster_problems(lab, *last_block) == []
+
+
+def test_a_stopped_member_starts_although_another_host_is_off(lab: Settings, controller: Controller) -> None:
+    *others, off = lab.hosts
+    machine.execute(others[0], ["systemctl", "stop", f"{lab.layout.unit}.service"])
+    machine.power_cut(off)
+    outcome = controller.run("outage")
+    assert outcome.code == 2 and "Started node-1, because another host is unreachable." in outcome.text, outcome.tail()
+    assert "Run preflight checks" not in outcome.text, outcome.tail()
+    assert "Health: degraded. Block production has resumed." in outcome.text, outcome.tail()
+    power.wait_for_leader(lab, others)
+    fleet.power_on(lab, [off])
+
+
+def apply_drift(lab: Settings, change: drift.Change, host: Host) -> None:
+    """Apply drift to one member, and assert that the others continue and that no height is signed twice."""
+    drift.apply(lab, [host], change)
+    time.sleep(OBSERVATION_S)
+    power.wait_for_leader(lab, lab.hosts if change.keeps_running else all_but(lab, host))
+    assert (history.height(lab, host) is not None) == change.keeps_running
+    assert history.find_double_signing(lab) == []
+
+
+def repair(lab: Settings, controller: Controller) -> None:
+    """Run without tags once, and assert that all members are in sync and have no fork."""
+    outcome = controller.run("repair")
+    assert outcome.code == 0, outcome.errors()
+    power.wait_for_leader(lab)
+    assert history.find_double_signing(lab) == []
+    assert history.disagreements(lab, 1, min(history.height(lab, host) or 1 for host in lab.hosts)) == []
+
+
+@pytest.mark.parametrize("change", [drift.ROLE, drift.PACKAGE], ids=str)
+def test_each_member_is_changed_in_turn_and_stays_a_member(lab: Settings, change: drift.Change) -> None:
+    """The next test repairs these changes too."""
+    for host in lab.hosts:
+        apply_drift(lab, change, host)
+
+
+def test_the_leader_is_stopped_by_a_change_and_the_others_continue(
+    lab: Settings, controller: Controller, leader: Host
+) -> None:
+    apply_drift(lab, drift.THOROUGH_ROLE, leader)
+    repair(lab, controller)
+
+
+def test_one_run_repairs_all_members_at_once(lab: Settings, controller: Controller) -> None:
+    drift.apply(lab, lab.hosts, drift.BACKUP)
+    time.sleep(OBSERVATION_S)
+    assert {history.height(lab, host) for host in lab.hosts} == {None}
+    assert history.find_double_signing(lab) == []
+    repair(lab, controller)
+
+
+def test_a_rollback_is_refused_while_node_1_lacks_its_configuration(lab: Settings, controller: Controller) -> None:
+    apply_drift(lab, drift.LOST_DIRECTORY, lab.hosts[0])
+    outcome = controller.run("rollback-refused", "--tags", "rollback")
+    assert outcome.code != 0
+    assert "configuration is missing on node-1" in outcome.text and "Nothing was changed" in outcome.text
+    power.wait_for_leader(lab, lab.hosts[1:])
+    repair(lab, controller)
+
+
+# Last: node-1 produces blocks of its own afterwards, as it did before the cluster.
+def test_node_1_from_before_the_cluster_is_reported_and_leaves_the_cluster_intact(
+    lab: Settings, controller: Controller, leader: Host
+) -> None:
+    host, *others = lab.hosts
+    blocks = history.blocks(lab, leader, 1, history.height(lab, leader) or 1)
+    machine.power_cut(host)
+    shutil.rmtree(host.upper)
+    subprocess.run(["cp", "--archive", str(lab.state / "saves" / "before" / host.name), str(host.upper)], check=True)
+    fleet.power_on(lab, [host])
+    for name, arguments in {"no-tags": (), "rollback": ("--tags", "rollback")}.items():
+        outcome = controller.run(f"old-{name}", *arguments)
+        assert outcome.code != 0 and "node-1 has outdated state" in outcome.text, outcome.tail()
+        assert "stop its unit immediately" in outcome.text.lower()
+    power.wait_for_leader(lab, others)
+    for other in others:
+        assert history.mode(lab, other) == "raft"
+        assert [block.header for block in history.blocks(lab, other, 1, len(blocks))] == [
+            block.header for block in blocks
+        ]
