@@ -64,7 +64,9 @@ def run_action(lab: Settings, host: Host, action: str, *, user: str = "", home: 
 def run_action_in_container(host: Host, action: str) -> None:
     """Run an action of `account.sh` as root in the sequencer's container, which has few tools."""
     script = _SCRIPT.read_text(encoding="utf-8")
-    enter = ["docker", "exec", "--interactive", "--env", "HOME=/root", "sequencer", "/bin/sh", "-s", "--"]
+    query = ["docker", "ps", "--quiet", "--filter", "label=com.docker.compose.service=sequencer"]
+    (container,) = machine.execute(host, query).stdout.split()
+    enter = ["docker", "exec", "--interactive", "--env", "HOME=/root", container, "/bin/sh", "-s", "--"]
     machine.execute(host, [*enter, action, "/root/.chain", "none", "none"], stdin=script)
 
 

@@ -105,16 +105,16 @@ X="
     cp "$program" "$folder/evnode"
     printf '#!/bin/sh\n: > %s/0-a-line-of-the-unit\n' "$marks" > "$HOME/evil"
     chmod 0755 "$HOME/evil"
-    start_in_terminal "'$folder/evnode'"
+    start_in_terminal "'$folder/evnode' $(cat "$HOME/arguments")"
 }
 
-start_as_before() { start_in_terminal "$program"; }
+start_in_a_loop() { start_in_terminal "sh $HOME/run.sh"; }
 
 start_in_terminal() {
     tmux kill-server
     while pidof evnode > /dev/null; do sleep 0.1; done
     # The account has no login shell.
-    SHELL=/bin/sh tmux new-session -d -s chain "$1 $(cat "$HOME/arguments")"
+    SHELL=/bin/sh tmux new-session -d -s chain "$1"
 }
 
 kill_node() {

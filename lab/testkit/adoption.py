@@ -85,7 +85,6 @@ class Sequencer:
         self.assert_runs_in_unit()
         downtime = max(history.gaps_s(self.blocks[before - 1 :]))
         note(f"downtime of the adoption: {downtime:.2f} s; of a manual restart: {self.restart_by_hand():.2f} s")
-        assert self.run("adopt-again", "--tags", "adopt").count("changed") == 0
         return outcome
 
     def restart_by_hand(self) -> float:
@@ -142,7 +141,9 @@ class Sequencer:
 
         Only the unit may produce blocks.
         """
-        for comeback in fence.comebacks_for(self.setup)[:number]:
+        comebacks = fence.comebacks_for("compose" if self.has_client else self.setup)
+        assert comebacks
+        for comeback in comebacks[:number]:
             container.sh(self.lab, self.host, comeback.script, check=False)
             self.wait_for_progress()
             self.wait_for_one_producer()

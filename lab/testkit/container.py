@@ -9,7 +9,7 @@ import os
 from collections.abc import Mapping
 from pathlib import Path
 
-from lab import chain, execution, machine, network
+from lab import chain, machine, network
 from lab.layout import render
 from lab.settings import Host, Settings
 
@@ -70,12 +70,6 @@ mv @home@ "$DATA"
 chown --recursive 0:0 "$DATA"
 sed --in-place 's#@home@#/root/.chain#' "$DATA/config/evnode.yaml"
 """
-# Host network, no execution client, and the name that Compose would give the container.
-_CONTAINER = """
-docker run --detach --name sequencer --restart unless-stopped --network host --volume seqdata:/root/.chain \\
-    sequencer:1 /usr/bin/evnode start --home=/root/.chain --evnode.node.aggregator=true \\
-    --evnode.signer.passphrase_file=/root/.chain/passphrase @application@
-"""
 # Podman cannot use overlayfs inside a lab host.
 _PODMAN = """
 mkdir --parents /etc/containers /root/image/usr/bin
@@ -116,35 +110,23 @@ UNIT
 systemctl daemon-reload
 systemctl start sequencer
 """
-# Runs as the unit's former service account, in its home directory.
+# Runs as the unit's former service account, in its home directory. `start_in_a_loop` of account.sh uses run.sh.
 _TERMINAL = """
 echo "start --home=@home@ --evnode.node.aggregator=true --evnode.signer.passphrase_file=@passphrase_file@ \\
     @application@" > @user_home@/arguments
-runuser --user @user@ -- env --chdir=@user_home@ SHELL=/bin/sh \\
-    tmux new-session -d -s chain "@binary@ $(cat @user_home@/arguments)"
-"""
-_TMUX = """
-mkdir --parents /home/operator/bin
-cp @binary@ /home/operator/bin/evnode
-mv @home@ /home/operator/.chain
-sed --in-place 's#@home@#/home/operator/.chain#' /home/operator/.chain/config/evnode.yaml
-chown --recursive operator:users /home/operator/bin /home/operator/.chain
-cat > /home/operator/run.sh <<'SCRIPT'
-cd /home/operator
+cat > @user_home@/run.sh <<'SCRIPT'
+cd @user_home@
 export DA_TOKEN=s3cr3t
 while true; do
-    bin/evnode start --home=/home/operator/.chain --evnode.node.aggregator=true --evnode.da.auth_token=$DA_TOKEN \\
+    bin/evnode start --home=@home@ --evnode.node.aggregator=true --evnode.da.auth_token=$DA_TOKEN \\
         --evnode.signer.passphrase_file=.chain/passphrase @application@
     sleep 0.1
 done
 SCRIPT
-runuser --user operator -- tmux new-session -d -s chain 'sh /home/operator/run.sh'
+runuser --user @user@ -- install -D @binary@ @user_home@/bin/evnode
+runuser --user @user@ -- env --chdir=@user_home@ SHELL=/bin/sh \\
+    tmux new-session -d -s chain "@binary@ $(cat @user_home@/arguments)"
 """
-
-
-def into_container(lab: Settings) -> None:
-    """Run the sequencer alone in a Docker container, as root."""
-    into_engine(lab, HOME_IN_VOLUME + _CONTAINER, {"client": execution.BINARY})
 
 
 def into_podman(lab: Settings) -> None:
@@ -152,14 +134,9 @@ def into_podman(lab: Settings) -> None:
     _move(lab, _CGROUPS + _PODMAN + HOME_IN_VOLUME.replace("docker", "podman") + _QUADLET)
 
 
-def into_terminal_of_account(lab: Settings) -> None:
+def into_terminal(lab: Settings) -> None:
     """Run the sequencer in tmux, as the unit's former service account and with the same home."""
     _move(lab, _TERMINAL)
-
-
-def into_terminal(lab: Settings) -> None:
-    """Run the sequencer in tmux, where a script restarts it whenever it exits."""
-    _move(lab, _TMUX)
 
 
 def sh(lab: Settings, host: Host, script: str, names: Mapping[str, str] | None = None, *, check: bool = True) -> str:

@@ -152,11 +152,11 @@
         --volume=/root/proxy.py:/proxy.py:ro --entrypoint=/usr/bin/python3 sequencer:1 /proxy.py 8545 8551 8645 8651 0.0.0.0
 - way: the old script in a terminal
   without_unit: tmux
-  does: runuser --user operator -- timeout 5 sh /home/operator/run.sh
+  does: runuser --user @user@ -- timeout 5 sh @user_home@/run.sh
 - way: the old script in tmux
   without_unit: tmux
-  does: runuser --user operator -- tmux new-session -d -s again 'sh /home/operator/run.sh'
-  undo: runuser --user operator -- tmux kill-session -t again
+  does: runuser --user @user@ -- env SHELL=/bin/sh tmux new-session -d -s again 'sh @user_home@/run.sh'
+  undo: runuser --user @user@ -- tmux kill-session -t again
 - way: the old unit of Podman
   without_unit: podman
   does: systemctl start sequencer

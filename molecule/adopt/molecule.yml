@@ -1,5 +1,5 @@
 ---
-# A sequencer in a Docker container moves into a unit, into a cluster, and back.
+# A sequencer in a container or a terminal moves into a unit, into a cluster, and back.
 verifier:
   name: testinfra
   directory: .

@@ -30,10 +30,12 @@ def sequencer(request: pytest.FixtureRequest, lab: Settings, controller: Control
 
 def test_the_sequencer_moves_into_a_unit(sequencer: Sequencer, note: Callable[[str], None]) -> None:
     sequencer.move_into_unit(note)
+    assert sequencer.run("adopt-again", "--tags", "adopt").count("changed") == 0
 
 
 def test_nobody_starts_the_old_process_by_accident(sequencer: Sequencer) -> None:
-    sequencer.try_comebacks()
+    if sequencer.setup == "podman":  # test_adopt.py tries those of Compose
+        sequencer.try_comebacks()
     sequencer.reboot()
 
 
