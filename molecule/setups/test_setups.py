@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A sequencer that hangs, one that logs to a file and starts slowly, and one whose chain is idle, on three hosts."""
+"""A sequencer that listens on loopback. It hangs at first. Then it logs to a file, starts slowly and is idle."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 from lab import chain, machine
 from lab.settings import Settings
 from lab.shell import wait_for
-from lab.testkit import history
+from lab.testkit import history, listeners
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
@@ -21,8 +21,9 @@ IDLE_S = 20
 
 
 @pytest.fixture(scope="module")
-def staged(controller: Controller) -> Outcome:
+def staged(lab: Settings, controller: Controller) -> Outcome:
     """Run all stages before the cutover."""
+    listeners.bind(lab, "loopback")
     outcome = controller.run("stage", "--skip-tags", "cutover,verify,finalize")
     assert outcome.code == 0, outcome.errors()
     return outcome
@@ -35,17 +36,6 @@ def set_up(lab: Settings, commands: str) -> None:
     machine.execute(first, ["systemctl", "daemon-reload"])
     machine.execute(first, ["systemctl", "restart", unit])
     chain.wait_for_blocks(lab, first, above=history.height(lab, first) or 0)
-
-
-def migrate(lab: Settings, controller: Controller, name: str) -> tuple[float, float, float]:
-    """Migrate without tags. Return the measured downtime and the plan's minimum and maximum, in seconds."""
-    begin = history.height(lab, lab.hosts[0]) or 0
-    outcome = controller.run(name)
-    assert outcome.code == 0, outcome.errors()
-    receipt = history.receipt(lab, lab.hosts[0])
-    assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
-    planned = controller.report()["plan"]["pauses"]["to the cluster"]
-    return history.max_block_gap_s(lab, lab.hosts[1], begin), planned["low"], planned["high"]
 
 
 def test_hung_sequencer_is_not_reported_as_producing(lab: Settings, controller: Controller, staged: Outcome) -> None:
@@ -65,26 +55,27 @@ def test_hung_sequencer_is_not_reported_as_producing(lab: Settings, controller: 
     assert history.single_problems(lab, blocks) == []
 
 
-def test_sequencer_that_logs_to_a_file_and_starts_slowly(
+def test_idle_sequencer_that_logs_to_a_file_and_starts_slowly(
     lab: Settings, controller: Controller, staged: Outcome, note: Callable[[str], None]
 ) -> None:
     log = "StandardOutput=append:/var/log/node.log\\nStandardError=append:/var/log/node.log"
     drop_in = f"[Service]\\n{log}\\nExecStartPre=/bin/sleep {START_S}\\n"
-    set_up(lab, f"""mkdir -p "$1" && printf '{drop_in}' > "$1/file.conf" """)
-    downtime, low, high = migrate(lab, controller, "file")
-    # The last block is not in the journal, so a second start is needed to read it.
-    assert low > 2 * 0.9 * START_S
-    note(f"log in a file, {START_S} s for each start: {downtime:.1f} s without a block, planned {low} to {high} s")
-
-
-def test_idle_chain_in_lazy_mode(
-    lab: Settings, controller: Controller, staged: Outcome, note: Callable[[str], None]
-) -> None:
-    outcome = controller.run("back", "--tags", "rollback")
-    assert outcome.code == 0, outcome.errors()
-    yaml = f"{lab.layout.home}/config/evnode.yaml"
     lazy = f"s/lazy_mode: .*/lazy_mode: true/; s/lazy_block_interval: .*/lazy_block_interval: {IDLE_S}s/"
-    set_up(lab, f"""rm "$1/file.conf" && sed -i '{lazy}' {yaml}""")
-    downtime, low, high = migrate(lab, controller, "idle")
-    assert downtime > IDLE_S / 2, "the chain was not idle"
-    note(f"idle chain with a block every {IDLE_S} s: {downtime:.1f} s, planned {low} to {high} s and the interval")
+    config = f"{lab.layout.home}/config/evnode.yaml"
+    set_up(lab, f"""mkdir -p "$1"; printf '{drop_in}' > "$1/file.conf"; sed -i '{lazy}' {config}""")
+    outcome = controller.run("migrate")
+    assert outcome.code == 0, outcome.errors()
+    receipt, plan = history.receipt(lab, lab.hosts[0]), controller.report()["plan"]
+    last, planned = receipt["n"], plan["pauses"]["to the cluster"]
+    assert history.cluster_problems(lab, last, receipt["hash"]) == []
+    # The last block is not in the journal, so a second start is needed to read it.
+    assert planned["low"] > 2 * 0.9 * START_S
+    assert plan["idle_s"] == IDLE_S
+    history.wait_for_height(lab, last + 3)
+    downtime, *intervals = history.gaps_s(history.blocks(lab, lab.hosts[1], last, last + 3))
+    assert max(intervals) > IDLE_S / 2, "the chain was not idle"
+    note(f"downtime {downtime:.1f} s, planned {planned['low']} to {planned['high']} s and the interval of {IDLE_S} s")
+
+
+def test_each_member_listens_on_loopback(lab: Settings) -> None:
+    assert listeners.find_problems(lab, "loopback") == []

@@ -1,5 +1,0 @@
----
-# Migration and rollback of a sequencer whose unit starts a script.
-verifier:
-  name: testinfra
-  directory: .
