@@ -1,5 +1,5 @@
 ---
-# Back up and rebuild members whose execution client has one large file, and interrupt the long stop.
+# Five members: copies of large execution data, operations with a member down, and interrupted copies.
 verifier:
   name: testinfra
   directory: .
