@@ -1,5 +1,5 @@
 ---
-# A chain with execution clients, one on every host, seeded by following.
+# An EVM chain whose execution clients are installed, copied or synced, and become peers.
 verifier:
   name: testinfra
   directory: .

@@ -3,7 +3,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """An EVM chain. New members get an execution client, whose data is copied with the block store in a single stop.
 
-Every client is migrated, restarted and rolled back together with its node, and removed at the end.
+Every client is migrated, restarted and rolled back together with its node, and then removed. In a second migration,
+the operator's client admits no peers at first, and the joiners inherit that.
 """
 
 from __future__ import annotations
@@ -19,8 +20,10 @@ import pytest
 from lab import chain, execution, machine
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
-from lab.testkit import alerts, evm, haproxy, history
+from lab.shell import wait_for
+from lab.testkit import alerts, evm, haproxy, history, power
 from lab.testkit.checkpoint import Checkpoints
+from lab.testkit.clients import Client, cut_power
 from lab.testkit.leaks import SecretScanner
 from lab.testkit.playbook import Controller
 
@@ -35,7 +38,8 @@ SETTINGS = {
 # To install a client, its unit is found by the port that the node connects to, unless a proxy listens there.
 BY_PORT = () if execution.needs_proxy() else ("-e", "evnode_seed=follow", "-e", "evnode_execution_service=")
 IDENTITY_FILES = ("geth/nodekey", "jwt.hex")
-PATHS = (execution.BINARY, execution.HOME, "/etc/ethereum", f"/etc/systemd/system/{execution.UNIT}.service")
+UNIT_FILE = f"/etc/systemd/system/{execution.UNIT}.service"
+PATHS = (execution.BINARY, execution.HOME, "/etc/ethereum", UNIT_FILE)
 
 
 class Migration(NamedTuple):
@@ -233,12 +237,15 @@ def test_the_passphrase_and_the_jwt_secret_are_rotated(
 
 
 def test_hung_client_raises_an_alert(lab: Settings, migration: Migration, directory: Path) -> None:
-    host = next(host for host in lab.hosts if host.name not in history.leaders(lab))
+    leader = power.wait_for_leader(lab)
+    host = next(host for host in lab.hosts if host != leader)
     with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
         machine.execute(host, ["systemctl", "kill", "--signal=SIGSTOP", execution.UNIT])
         # Its node waits for the client, and after a while for its own restart.
-        prometheus.wait({"EvnodeClientDown"}, ["EvnodeMemberLags", "EvnodeMemberDown", "EvnodeNoMargin"])
+        prometheus.wait(
+            {"EvnodeClientDown"}, ["EvnodeMemberLags", "EvnodeMemberDown", "EvnodeNoMargin", "EvnodePortClosed"]
+        )
         machine.execute(host, ["systemctl", "kill", "--signal=SIGCONT", execution.UNIT])
         prometheus.wait(set())
     evm.wait_for_equal_heads(lab)
@@ -248,7 +255,7 @@ def test_hung_client_raises_an_alert(lab: Settings, migration: Migration, direct
 def test_leader_with_hung_client_transfers_leadership(
     lab: Settings, migration: Migration, note: Callable[[str], None]
 ) -> None:
-    (leader,) = map(lab.host, history.leaders(lab))
+    leader = power.wait_for_leader(lab)
     others = [host for host in lab.hosts if host != leader]
     begin = history.height(lab, others[0]) or 0
     machine.execute(leader, ["systemctl", "kill", "--signal=SIGSTOP", execution.UNIT])
@@ -284,12 +291,76 @@ def test_remove_uninstalls_the_installed_clients(lab: Settings, controller: Cont
     assert len(client_artifacts(lab.hosts[0])) == len(PATHS) + 1
 
 
-def test_installed_clients_are_synced_by_their_nodes(
-    lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
-) -> None:
+def set_operators_flags(lab: Settings, flags: str) -> None:
+    edit = f"sed -i 's#--nat none.*--ipcdisable#--nat none {flags} --ipcdisable#' {UNIT_FILE}; systemctl daemon-reload"
+    restart = f"systemctl stop {lab.layout.unit}; systemctl restart {execution.UNIT}"
+    machine.execute(lab.hosts[0], ["sh", "-euc", f"{edit}; {restart}"])
+    execution.wait_until_ready(lab.hosts[0])
+    machine.execute(lab.hosts[0], ["systemctl", "start", lab.layout.unit])
+
+
+def wait_for_peers(lab: Settings, expected: list[int]) -> None:
+    def differs() -> str | None:
+        counts = [int(execution.call_rpc(host, "net_peerCount"), 16) for host in lab.hosts]
+        return None if counts == expected else str(counts)
+
+    wait_for(f"{expected} peers", differs, timeout=120, interval=0.5)
+
+
+@pytest.fixture(scope="module")
+def unpeered(lab: Settings, controller: Controller, migration: Migration) -> dict[str, Any]:
+    """The report of the second migration, which must neither change nor restart the operator's client."""
+    first = lab.hosts[0]
+    set_operators_flags(lab, "--maxpeers 0 --port 0")
+    chain.wait_for_blocks(lab, first, above=execution.head(first)[0])
+    show_unit = ["systemctl", "show", "--property=MainPID,ExecStart,DropInPaths", execution.UNIT]
+    before = re.sub("start_time.*", "", machine.execute(first, show_unit).stdout)
     outcome = controller.run("follow", "-e", "evnode_seed=follow", *BY_PORT)
     assert outcome.code == 0, outcome.errors()
+    assert re.sub("start_time.*", "", machine.execute(first, show_unit).stdout) == before
+    return controller.report()
+
+
+def test_installed_clients_are_synced_by_their_nodes(
+    lab: Settings, unpeered: dict[str, Any], note: Callable[[str], None]
+) -> None:
     receipt = history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
     evm.common_block_hash(lab, evm.wait_for_equal_heads(lab))
     note(f"new clients: gap {history.max_block_gap_s(lab, lab.hosts[0], receipt['n'] - 1):.3f} s")
+
+
+def test_the_printed_flags_make_the_operators_client_a_peer(
+    lab: Settings, controller: Controller, unpeered: dict[str, Any]
+) -> None:
+    reasons = unpeered["health"]["reasons"]
+    assert "execution-not-peered" in {check["id"] for check in unpeered["verdicts"]}
+    assert "clients-not-routed" in {reason["id"] for reason in reasons}
+    remedies = " ".join(reason["remedy"] for reason in reasons if reason["id"] == "execution-peers")
+    wait_for_peers(lab, [0, 1, 1])
+    (flags,) = set(re.findall(r"On node-1, set (.*?) in geth.service", remedies))
+    assert flags.endswith(f"--netrestrict={','.join(f'{host.address}/32' for host in lab.hosts)}")
+
+    set_operators_flags(lab, flags)
+    power.wait_for_leader(lab)
+    outcome = controller.run("restart", "--tags", "restart")
+    assert outcome.code == 0, outcome.errors()
+    wait_for_peers(lab, [2, 2, 2])
+    status = controller.run("status", "--tags", "status")
+    assert "is not a peer" not in status.text and len(set(re.findall(r"enode://\w{128}", status.text))) == 3
+    again = controller.run("again", "--tags", "clients")
+    assert (again.code, again.count("changed")) == (0, 0), again.tail()
+
+
+def test_transactions_sent_to_a_follower_survive_the_leader(
+    lab: Settings, unpeered: dict[str, Any], note: Callable[[str], None]
+) -> None:
+    leader = power.wait_for_leader(lab)
+    others = [host for host in lab.hosts if host != leader]
+    with Client(lab, others[0]) as client:
+        power.wait_for_leader(lab)
+        with cut_power(lab, leader):
+            power.wait_for_leader(lab, others)
+    count = client.count()
+    note(f"power loss: {count}")
+    assert (count.errors, count.lost, count.twice) == ([], [], [])

@@ -1,5 +1,0 @@
----
-# An EVM chain whose execution clients become peers.
-verifier:
-  name: testinfra
-  directory: .
