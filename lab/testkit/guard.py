@@ -13,7 +13,7 @@ import yaml
 
 from lab import chain, machine
 from lab.settings import Host, Settings
-from lab.testkit import history
+from lab.testkit import history, power
 
 _MAX_STORE_BYTES = 1 << 24  # a store that was not closed is a sparse file of 2 GiB
 
@@ -77,8 +77,8 @@ def elect_leader_that_lacks_blocks(lab: Settings, *, block_time_s: int) -> tuple
     unit = f"{lab.layout.unit}.service"
     for host in lab.hosts:
         machine.execute(host, ["systemctl", "stop", f"evnode-watch-{unit}"])
-    leaders = history.leaders(lab)
-    voter, absent, leader = sorted(lab.hosts, key=lambda host: host.name in leaders)
+    leader = power.wait_for_leader(lab)
+    voter, absent = (host for host in lab.hosts if host != leader)
     height = max(history.height(lab, host) or 0 for host in lab.hosts) + 1
     history.wait_for_height(lab, height, timeout=120)
     # The voter's Raft log ends up shorter, so it cannot win.

@@ -233,8 +233,16 @@ def cluster_problems(lab: Settings, n: int, digest: str, members: Sequence[Host]
             problems.append(f"{host.name} is in mode {mode(lab, host)}")
         if machine.execute(host, ["systemctl", "is-enabled", f"{lab.layout.unit}.service"], check=False).returncode:
             problems.append(f"{host.name} would not start its node after a reboot")
+    try:
+        wait_for("one leader", lambda: _describe_election(lab), timeout=60, interval=0.3)
+    except LabError as error:
+        problems.append(str(error))
+    return problems
+
+
+def _describe_election(lab: Settings) -> str | None:
     leading = leaders(lab)
-    return problems if len(leading) == 1 else [*problems, f"leaders: {leading}"]
+    return None if len(leading) == 1 else f"leaders: {leading}"
 
 
 def single_problems(lab: Settings, before: Sequence[Block], *, cluster: bool = False) -> list[str]:

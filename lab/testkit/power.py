@@ -48,7 +48,8 @@ def wait_for_leader(lab: Settings, hosts: list[Host] | None = None, timeout: flo
     def problem() -> str | None:
         nonlocal goal, leader
         heights = {host.name: history.height(lab, host) for host in members}
-        leaders = [host for host in members if host.name in history.leaders(lab)]
+        names = history.leaders(lab)
+        leaders = [host for host in members if host.name in names]
         if len(leaders) == 1 and heights[leaders[0].name]:
             leader, goal = leaders[0], goal or (heights[leaders[0].name] or 0) + history.PROGRESS_BLOCKS
             if all((height or 0) >= goal for height in heights.values()):
@@ -57,6 +58,12 @@ def wait_for_leader(lab: Settings, hosts: list[Host] | None = None, timeout: flo
 
     wait_for("new blocks on every member", problem, timeout=timeout, interval=0.3)
     return leader
+
+
+def wait_for_following_joiner(lab: Settings) -> Host:
+    """Wait until all hosts have a new block, and return a follower other than node-1."""
+    leader = wait_for_leader(lab)
+    return next(host for host in lab.hosts[1:] if host != leader)
 
 
 @contextlib.contextmanager

@@ -54,7 +54,7 @@ def _cluster(controller: Controller) -> None:
 
 
 def test_orphaned_block_is_reported(lab: Settings, controller: Controller, directory: Path) -> None:
-    follower = next(host for host in lab.hosts if host.name not in history.leaders(lab))
+    follower = power.wait_for_following_joiner(lab)
     height = history.receipt(lab, lab.hosts[0])["n"] - 2
     with alerts.run_prometheus(lab, directory) as prometheus:
         prometheus.wait(set())
@@ -73,7 +73,7 @@ def test_orphaned_block_is_reported(lab: Settings, controller: Controller, direc
 def test_upgrade_stops_if_the_guard_cannot_read_the_raft_log(
     lab: Settings, controller: Controller, directory: Path
 ) -> None:
-    follower = next(host for host in lab.hosts[1:] if host.name not in history.leaders(lab))
+    follower = power.wait_for_following_joiner(lab)
     binary, installed = directory / "renamed-log", machine.root(follower) / lab.layout.binary.lstrip("/")
     guard.build_binary_with_renamed_log(lab, follower, binary)
     restart = ("--tags", "restart", "-e", f"evnode_restart={follower.name}", "-e", "evnode_health_timeout=40")

@@ -20,7 +20,7 @@ import yaml
 from lab import chain, fleet, machine, traffic
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import fence, history, leaks
+from lab.testkit import fence, history, leaks, power
 from lab.testkit.disk import Baseline
 from lab.testkit.playbook import Controller, Outcome
 
@@ -353,7 +353,7 @@ def test_rollback_keeps_every_block(
     assert tip and tip > migration.n
     history.wait_for_height(lab, tip)
     blocks = history.blocks(lab, lab.hosts[0], 1, tip)
-    transfer_calls = 0 if history.leaders(lab) == ["node-1"] else 2 * HOSTS + 1  # two readings each, and the transfer
+    transfer_calls = 0 if power.wait_for_leader(lab) == lab.hosts[0] else 2 * HOSTS + 1  # the readings and the transfer
     outcome = controller.run("rollback", "--tags", "rollback", "-vvv")
     assert outcome.code == 0, outcome.errors()
     assert 0 < len(outcome.module_calls()) <= 27 + transfer_calls

@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from lab import fleet, machine
-from lab.settings import Host, Settings
+from lab.settings import Settings
 from lab.testkit import halt, history, leaks, power
 from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.recovery import destroy_members, download_backup, prepare_recovery, save_secrets, upload_backup
@@ -58,11 +58,6 @@ def find_problems(cluster: Settings) -> list[str]:
     power.wait_for_leader(cluster)
     receipt = history.receipt(cluster, cluster.hosts[0])
     return history.cluster_problems(cluster, receipt["n"], receipt["hash"])
-
-
-def find_following_joiner(cluster: Settings) -> Host:
-    leader = power.wait_for_leader(cluster)
-    return next(host for host in cluster.hosts[1:] if host != leader)
 
 
 def test_tarball_contains_only_the_collection(tarball: Path) -> None:
@@ -134,7 +129,7 @@ def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Contr
 
 
 def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controller: Controller) -> None:
-    member = find_following_joiner(cluster)
+    member = power.wait_for_following_joiner(cluster)
     run_playbook(controller, "rebuild", "-e", f"evnode_rebuild={member.name}")
     home = machine.root(member) / cluster.layout.home.lstrip("/")
     assert len([path for path in home.glob("*.before-rebuild-*") if any(path.iterdir())]) == 2
@@ -142,7 +137,7 @@ def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controlle
 
 
 def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controller: Controller) -> None:
-    lost, cutover = find_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
+    lost, cutover = power.wait_for_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
     fleet.replace(cluster, lost)
     run_playbook(controller, "migrate", "-e", f"evnode_wiped={lost.name}")
     assert history.receipt(cluster, cluster.hosts[0])["n"] == cutover["n"]
