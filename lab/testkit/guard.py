@@ -6,7 +6,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import json
+from collections.abc import Iterator
 from pathlib import Path
 
 import yaml
@@ -16,6 +18,9 @@ from lab.settings import Host, Settings
 from lab.testkit import history, power
 
 _MAX_STORE_BYTES = 1 << 24  # a store that was not closed is a sparse file of 2 GiB
+_HOLD = "/run/lab-hold"
+STOP_IS_HELD = "/run/lab-held"
+"""The file that a host has once `hold_stop` has caught a stop."""
 
 
 def add_drop_in(lab: Settings, host: Host, setting: str) -> None:
@@ -23,6 +28,27 @@ def add_drop_in(lab: Settings, host: Host, setting: str) -> None:
     directory.mkdir(parents=True, exist_ok=True)
     (directory / "zzz-lab.conf").write_text(f"[Service]\n{setting}\n", encoding="utf-8")
     machine.execute(host, ["systemctl", "daemon-reload"])
+
+
+@contextlib.contextmanager
+def hold_stop(lab: Settings, host: Host, caller: str) -> Iterator[None]:
+    """Block a stop of the node while the unit `caller` runs, so that a fault cannot come too late for that step.
+
+    The node exits, but its stop job finishes only after `release_stop` or this context.
+    """
+    wait = f"touch {STOP_IS_HELD}; while test -e {_HOLD}; do sleep 0.1; done"
+    script = f"if systemctl is-active {caller} | grep -q ^activ; then {wait}; fi"
+    machine.execute(host, ["touch", _HOLD])
+    add_drop_in(lab, host, f"ExecStopPost=+/bin/sh -c '{script}'")
+    try:
+        yield
+    finally:
+        release_stop(host)
+        add_drop_in(lab, host, "")
+
+
+def release_stop(host: Host) -> None:
+    machine.execute(host, ["rm", "--force", _HOLD, STOP_IS_HELD])
 
 
 def find_in_home(lab: Settings, host: Host, pattern: str) -> Path:

@@ -122,12 +122,15 @@ def test_cutover_fails_if_a_member_cannot_be_sealed(
 def test_cutover_aborts_if_a_joiner_is_partitioned_before_the_commit(
     lab: Settings, controller: Controller, chain_so_far: list[Block], note: Callable[[str], None]
 ) -> None:
-    victim, first = lab.hosts[2], lab.hosts[0]
+    first, other, victim = lab.hosts
     known = len(history.events(lab, first))
-    with controller.start("cut-off", CUTOVER) as run:
+    # The commit needs the stop of the other joiner, so it cannot come before the partition.
+    with guard.hold_stop(lab, other, history.handover_unit(lab)), controller.start("cut-off", CUTOVER) as run:
         wait_for_event(lab, first, "armed", run, known)
         network.partition(lab, victim, [])
         try:
+            wait_for_event(lab, first, "aborting", run, known)
+            guard.release_stop(other)
             wait_for_event(lab, first, "handover_closed", run, known)
         finally:
             network.heal(lab, victim)
