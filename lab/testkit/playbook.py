@@ -71,6 +71,23 @@ class Outcome:
         return "\n".join([f"rc {self.code}, {self.log}", *(output[number] for number in near[:lines])])
 
 
+@dataclass(frozen=True)
+class Status:
+    """A run of `status`, and the content of its `evnode_status_file`."""
+
+    outcome: Outcome
+    health: Mapping[str, Any]
+
+    def reasons(self) -> dict[tuple[str, str | None], str]:
+        """Return the message of each reason, by its ID and member."""
+        return {(reason["id"], reason["member"]): reason["message"] for reason in self.health["reasons"]}
+
+    def responding(self) -> list[str]:
+        """Return the members that have reported a Raft role and a height."""
+        rows = self.health["members"]
+        return sorted(row["member"] for row in rows if row["role"] in ("leader", "follower") and row["height"])
+
+
 def recap(output: str) -> dict[str, dict[str, int]]:
     """Parse the PLAY RECAP by host. The result is empty if the run exited before it."""
     table = output.rpartition("PLAY RECAP")[2] if "PLAY RECAP" in output else ""
@@ -216,6 +233,15 @@ class Controller:
     def run(self, name: str, *arguments: str, inventory: Path | None = None, limit: float = TIMEOUT_S) -> Outcome:
         """Run the playbook and wait for its result."""
         return self.start(name, arguments, inventory=inventory, limit=limit).wait()
+
+    def run_status(self, *arguments: str) -> Status:
+        """Run `status`, and raise LabError if it does not report the chain's health."""
+        path = self.directory / "status.json"
+        path.unlink(missing_ok=True)
+        outcome = self.run("status", "--tags", "status", "-e", f"evnode_status_file={path}", *arguments)
+        if not path.exists():
+            raise LabError(outcome.errors())
+        return Status(outcome, json.loads(path.read_text(encoding="utf-8")))
 
     def run_tags(self, tags: str, *arguments: str) -> Outcome:
         """Run these stages, and raise LabError if they fail."""

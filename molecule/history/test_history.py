@@ -60,9 +60,11 @@ def test_orphaned_block_is_reported(lab: Settings, controller: Controller, direc
         prometheus.wait(set())
         plant_orphaned_block(lab, follower, height)
         prometheus.wait({"EvnodeOtherBlock"}, ["EvnodeLeaderChanges"])
-    status = controller.run("status", "--tags", "status")
-    assert f"{follower.name} has an orphaned block at height {height}." in status.text, status.tail()
-    assert re.search(r"Services:( (watch|guard|da) [\d.]+\+[0-9a-f]{8},?){3}", status.text), status.tail()
+    status = controller.run_status()
+    assert f"height {height}." in status.reasons()["second-history", follower.name]
+    assert re.search(r"Services:( (watch|guard|da) [\d.]+\+[0-9a-f]{8},?){3}", status.outcome.text), (
+        status.outcome.tail()
+    )
     verified = controller.run("verify", "--tags", "verify")
     assert verified.code == 0, verified.errors()
     assert f"WARN {follower.name} [second-history]" in verified.text, verified.tail()

@@ -291,13 +291,13 @@ def test_second_sequencer_outside_the_unit_is_reported(
 ) -> None:
     """No file can stop root from starting the binary with another home, so this must be detected instead."""
     with fence.run_second_sequencer(lab, lab.hosts[0]):
-        output = controller.run("status", "--tags", "status")
+        status = controller.run_status()
         verified = controller.run("verify", "--tags", "verify")
-    for words in ("node-1: SPLIT BRAIN: a sequencer", "Health: down.", "by-hand.service", "home /run/copy"):
-        assert words in output.text
-    for host in lab.hosts:
-        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", output.text), output.text
-    assert (output.code, output.count("changed"), verified.count("changed")) == (2, 0, 0)
+    assert status.health["state"] == "down"
+    message = status.reasons()["split-brain", "node-1"]
+    assert "by-hand.service" in message and "/run/copy" in message
+    assert status.responding() == [host.name for host in lab.hosts]
+    assert (status.outcome.code, status.outcome.count("changed"), verified.count("changed")) == (2, 0, 0)
     assert verified.code != 0 and "second-node" in verified.text
 
 
@@ -316,15 +316,15 @@ def test_status_shows_the_others_while_the_former_sequencer_is_unreachable(
     lab: Settings, controller: Controller, migration: Migration
 ) -> None:
     with without_ssh(lab.hosts[0]):
-        output = controller.run("away", "--tags", "status")
+        status = controller.run_status()
         refused = controller.run("away-back", "--tags", "rollback")
     assert refused.code != 0
     log = "node-1 is not known to run as the sequencer.*was unreachable.*Nothing was changed"
     assert re.search(log, refused.text), refused.tail()
-    assert (output.code, output.count("changed")) == (0, 0), output.tail()
-    assert "node-1 could not be queried: ssh: connect to host" in output.text and "Health: degraded." in output.text
-    for host in lab.hosts[1:]:
-        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", output.text), output.text
+    assert (status.outcome.code, status.outcome.count("changed")) == (0, 0), status.outcome.tail()
+    assert status.health["state"] == "degraded"
+    assert "ssh: connect to host" in status.reasons()["unreachable", "node-1"]
+    assert status.responding() == [host.name for host in lab.hosts[1:]]
 
 
 def test_rollback_is_refused_while_an_unreachable_member_may_be_ahead(

@@ -78,9 +78,7 @@ def test_a_port_on_loopback(lab, controller, run_unnoticed):
     for name in ("lead", "restart"):
         run(name)
     assert controller.run("off", "--tags", "clients", "-e", "evnode_client_proxy=false").code == 0
-    path = controller.directory / "status.json"
-    controller.run("status", "--tags", "status", "-e", f"evnode_status_file={path}")
-    reasons = {reason["id"]: reason for reason in json.loads(path.read_text(encoding="utf-8"))["reasons"]}
+    reasons = {reason["id"]: reason for reason in controller.run_status().health["reasons"]}
     unrouted = reasons["client-port-not-routed"]
     assert unrouted["severity"] == "degraded" and line in unrouted["remedy"]
     assert controller.run("on", "--tags", "clients", *named).code == 0

@@ -10,7 +10,6 @@ import os
 import time
 
 import pytest
-import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
 from lab import machine
@@ -38,10 +37,9 @@ def gauge_unless(host, expected):
 
 
 def client_reasons(controller):
-    path = controller.directory / "status.json"
-    outcome = controller.run("status", "--tags", "status", "-e", f"evnode_status_file={path}")
-    assert outcome.code == 0, outcome.errors()
-    reasons = yaml.safe_load(path.read_text(encoding="utf-8"))["reasons"]
+    status = controller.run_status()
+    assert status.outcome.code == 0, status.outcome.errors()
+    reasons = status.health["reasons"]
     return [(reason["member"], reason["message"]) for reason in reasons if reason["id"].startswith(("client", "port"))]
 
 

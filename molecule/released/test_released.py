@@ -118,10 +118,9 @@ def problems(lab: Settings) -> list[str]:
 
 
 def test_status_shows_every_member(lab: Settings, cluster: Cluster) -> None:
-    outcome = cluster.today.run("status", "--tags", "status")
-    assert (outcome.code, outcome.count("changed")) == (0, 0), outcome.tail()
-    for host in lab.hosts:
-        assert re.search(rf"{host.name} +(leader|follower) +[0-9]+", outcome.text), outcome.tail()
+    status = cluster.today.run_status()
+    assert (status.outcome.code, status.outcome.count("changed")) == (0, 0), status.outcome.tail()
+    assert status.responding() == [host.name for host in lab.hosts]
 
 
 def flatten(document: Mapping[str, Any], prefix: str = "") -> dict[str, str]:

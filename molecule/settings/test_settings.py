@@ -65,9 +65,10 @@ def test_refused_before_anything_is_written(controller, overrides, error):
 
 
 def test_a_proxy_that_is_wanted_but_absent_degrades_the_cluster(controller):
-    outcome = controller.run("wanted", "--tags", "status", "-e", "evnode_client_proxy=true")
-    assert "The client proxy is not installed" in outcome.text and "Health: degraded" in outcome.text, outcome.tail()
-    assert "Self-repair is not" not in outcome.text and "Port 9310" not in outcome.text, outcome.tail()
+    status = controller.run_status("-e", "evnode_client_proxy=true")
+    assert status.health["state"] == "degraded"
+    absent = status.reasons()["not-installed", None]
+    assert "proxy" in absent and "Self-repair" not in absent and "9310" not in absent
 
 
 def freeze(lab, host):
