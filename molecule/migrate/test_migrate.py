@@ -18,6 +18,7 @@ import pytest
 import yaml
 
 from lab import chain, fleet, machine, traffic
+from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import fence, history, leaks, power
@@ -52,6 +53,15 @@ class Migration:
     hash: str
 
 
+@dataclass(frozen=True)
+class Rollback:
+    """The rollback run, and the cluster's leader and blocks before it."""
+
+    outcome: Outcome
+    leader: Host
+    blocks: list[Block]
+
+
 @pytest.fixture(scope="module")
 def traffic_start(lab: Settings) -> Iterator[int]:
     """Start sending transactions to node-1, and yield the height at which that began."""
@@ -69,16 +79,14 @@ def traffic_start(lab: Settings) -> Iterator[int]:
 
 @pytest.fixture(scope="module")
 def check_run(lab: Settings, controller: Controller, traffic_start: int) -> tuple[Outcome, list[str]]:
-    """A run with `--check --diff`, and what it changed."""
+    """A run with `--check --diff`, and what it changed. Its test must come before the migration."""
     before = Baseline(lab)
     outcome = controller.run("check", "--check", "--diff")
     return outcome, before.changes()
 
 
 @pytest.fixture(scope="module")
-def migration(
-    lab: Settings, controller: Controller, traffic_start: int, check_run: tuple[Outcome, list[str]]
-) -> Migration:
+def migration(lab: Settings, controller: Controller, traffic_start: int) -> Migration:
     """The migration at maximum verbosity, with every process scanned for secrets."""
     scanner = leaks.SecretScanner(leaks.secrets_of(lab))
     with leaks.Sampler(scanner, [controller.home, controller.tmp]) as sampler:
@@ -102,6 +110,7 @@ def test_check_mode_changes_nothing_and_predicts_the_changes(check_run: tuple[Ou
         assert predicted in outcome.text
 
 
+@pytest.mark.quick
 def test_cluster_continues_at_the_next_block(lab: Settings, migration: Migration) -> None:
     assert history.cluster_problems(lab, migration.n, migration.hash) == []
 
@@ -341,26 +350,37 @@ def test_rollback_is_refused_while_an_unreachable_member_may_be_ahead(
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
 
 
-def test_rollback_keeps_every_block(
-    lab: Settings, controller: Controller, migration: Migration, note: Callable[[str], None]
-) -> None:
+def test_rollback_in_check_mode_changes_nothing(lab: Settings, controller: Controller, migration: Migration) -> None:
     before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
     predicted = controller.run("back-foretold", "--tags", "rollback", "--check")
     assert predicted.code == 0, predicted.errors()
     assert "node-1 will continue as the single sequencer. Expected downtime:" in predicted.text
     assert before.changes() == []
+
+
+@pytest.fixture(scope="module")
+def rollback(lab: Settings, controller: Controller, migration: Migration) -> Rollback:
+    leader = power.wait_for_leader(lab)
     tip = history.height(lab, lab.hosts[0])
     assert tip and tip > migration.n
     history.wait_for_height(lab, tip)
     blocks = history.blocks(lab, lab.hosts[0], 1, tip)
-    transfer_calls = 0 if power.wait_for_leader(lab) == lab.hosts[0] else 2 * HOSTS + 1  # the readings and the transfer
     outcome = controller.run("rollback", "--tags", "rollback", "-vvv")
     assert outcome.code == 0, outcome.errors()
-    assert 0 < len(outcome.module_calls()) <= 27 + transfer_calls
-    assert "The single sequencer is producing blocks on node-1." in outcome.text
-    assert history.single_problems(lab, blocks, cluster=True) == []
-    downtime = history.max_block_gap_s(lab, lab.hosts[0], tip)
+    return Rollback(outcome, leader, blocks)
+
+
+@pytest.mark.quick
+def test_rollback_keeps_every_block(lab: Settings, rollback: Rollback, note: Callable[[str], None]) -> None:
+    assert "The single sequencer is producing blocks on node-1." in rollback.outcome.text
+    assert history.single_problems(lab, rollback.blocks, cluster=True) == []
+    downtime = history.max_block_gap_s(lab, lab.hosts[0], rollback.blocks[-1].height)
     note(f"rollback with blocks of the cluster: {downtime:.3f} s without a block")
+
+
+def test_a_rollback_needs_few_module_calls(lab: Settings, rollback: Rollback) -> None:
+    transfer_calls = 0 if rollback.leader == lab.hosts[0] else 2 * HOSTS + 1  # two readings each, and the transfer
+    assert 0 < len(rollback.outcome.module_calls()) <= 27 + transfer_calls
 
 
 def test_secret_scanner_finds_a_decoy(lab: Settings) -> None:
