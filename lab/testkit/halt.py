@@ -15,9 +15,9 @@ def confirmation(lab: Settings) -> tuple[str, str]:
     return "-e", f"evnode_halt={lab.layout.chain_id}"
 
 
-def write_new_binary(lab: Settings, directory: Path) -> Path:
-    path = directory / "next-release"
-    path.write_bytes(chain.binary(lab).read_bytes() + b"next release")
+def write_new_binary(lab: Settings, directory: Path, name: str = "next-release") -> Path:
+    path = directory / name
+    path.write_bytes(chain.binary(lab).read_bytes() + name.encode())
     return path
 
 

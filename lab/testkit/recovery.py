@@ -92,10 +92,10 @@ class Recovery:
         assert (again.code, again.count("changed")) == (0, 0), again.errors()
         note(f"restore: synced to {last} in {waiting.seconds:.0f} s, confirmed in {restored.seconds:.0f} s")
 
-    def restore_and_migrate(self, number: int, note: Callable[[str], None], **settings: object) -> None:
+    def migrate(self, number: int, note: Callable[[str], None]) -> None:
+        """Migrate the restored sequencer to the chain's cluster `number`, and check that the full node agrees."""
         lab, first, last = self.lab, self.lab.hosts[0], self.height()
         public = history.blocks(lab, self.witness, 1, last)
-        self.restore(note, **settings)
         migrated = self.controller.run(
             "migrate", "-e", json.dumps({"evnode_extra_peers": self.settings["evnode_extra_peers"]})
         )

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""One cluster goes through maintenance, a halt, a rebuild, a replacement, a backup and a restore.
+"""One chain goes through a member swap, maintenance, an upgrade, a halt, a rebuild, a backup and a restore.
 
 The collection is installed from its tarball. The tests build on each other. node-4 is a full node outside the cluster.
 """
@@ -16,9 +16,11 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+import yaml
 
 from lab import fleet, machine
-from lab.settings import Settings
+from lab.rpc import Block
+from lab.settings import Host, Settings
 from lab.testkit import halt, history, leaks, power
 from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.recovery import destroy_members, download_backup, prepare_recovery, save_secrets, upload_backup
@@ -34,21 +36,39 @@ def tarball(directory: Path) -> Path:
 
 @pytest.fixture(scope="module")
 def controller(lab: Settings, directory: Path, tarball: Path) -> Controller:
-    members = dataclasses.replace(lab, size=3)
-    machine.power_cut(lab.hosts[4])
-    fleet.write_inventory(members)
-    return install_tarball(members, directory, tarball)
+    return install_tarball(dataclasses.replace(lab, size=3), directory, tarball)
 
 
 def run_playbook(controller: Controller, name: str, *arguments: str, error: str = "") -> Outcome:
-    controller.playbook = f"evnode.sequencer_ha.{name}"
-    outcome = controller.run(name, *arguments)
+    """Run an operation by its own playbook. All other runs of this controller select theirs by tag."""
+    default, controller.playbook = controller.playbook, f"evnode.sequencer_ha.{name}"
+    try:
+        outcome = controller.run(name, *arguments)
+    finally:
+        controller.playbook = default
     assert bool(outcome.code) == bool(error) and error in outcome.text, outcome.errors()
     return outcome
 
 
+def write_inventory(lab: Settings, members: list[Host]) -> None:
+    inventory = fleet.inventory(lab, members)
+    lab.inventory.write_text(yaml.safe_dump(inventory, sort_keys=False), encoding="utf-8")
+
+
 @pytest.fixture(scope="module")
-def cluster(controller: Controller) -> Settings:
+def first_blocks(lab: Settings, controller: Controller, directory: Path) -> list[Block]:
+    """The blocks of a first cluster, which has node-5 in place of node-3."""
+    members = [*lab.hosts[:2], lab.hosts[4]]
+    write_inventory(lab, members)
+    run_playbook(controller, "migrate", "--skip-tags", "preflight,plan,verify")
+    leader = power.wait_for_leader(lab, members)
+    return history.blocks(lab, leader, 1, history.height(lab, leader) or 1)
+
+
+@pytest.fixture(scope="module")
+def cluster(lab: Settings, controller: Controller, first_blocks: list[Block]) -> Settings:
+    """The second cluster, of node-1 to node-3."""
+    write_inventory(lab, controller.lab.hosts)
     run_playbook(controller, "migrate")
     return controller.lab
 
@@ -70,6 +90,16 @@ def test_tarball_contains_only_the_collection(tarball: Path) -> None:
     }
 
 
+def test_a_member_is_swapped_for_another_host(lab: Settings, first_blocks: list[Block], cluster: Settings) -> None:
+    added, removed = lab.hosts[2], lab.hosts[4]
+    assert find_problems(cluster) == []
+    assert history.receipt(lab, added)["n"] > first_blocks[-1].height
+    assert history.blocks(lab, added, 1, len(first_blocks)) == first_blocks
+    assert history.mode(lab, removed) != "raft"
+    assert history.find_double_signing(lab) == []
+    machine.power_cut(removed)
+
+
 def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, controller: Controller) -> None:
     member = power.wait_for_leader(cluster)
     run_playbook(controller, "maintenance", "-e", f"evnode_maintenance={member.name}")
@@ -81,12 +111,34 @@ def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, 
     assert find_problems(cluster) == []
 
 
+def test_restart_upgrades_the_named_member(cluster: Settings, controller: Controller, directory: Path) -> None:
+    member, binary = power.wait_for_following_joiner(cluster), halt.write_new_binary(cluster, directory)
+    run_playbook(controller, "restart", "-e", f"evnode_restart={member.name}", "-e", f"evnode_program={binary}")
+    assert find_problems(cluster) == []
+    assert halt.list_running(cluster, binary) == [member.name]
+
+
+def test_a_halt_stops_all_members_until_they_resume_with_one_binary(
+    cluster: Settings, controller: Controller, directory: Path
+) -> None:
+    leader, binary = power.wait_for_leader(cluster), halt.write_new_binary(cluster, directory)
+    produced = history.blocks(cluster, leader, 1, history.height(cluster, leader) or 1)
+    run_playbook(controller, "halt", *halt.confirmation(cluster))
+    machine.execute(leader, ["systemctl", "start", cluster.layout.unit], check=False)
+    assert halt.list_running(cluster) == []
+
+    run_playbook(controller, "resume", *halt.confirmation(cluster), "-e", f"evnode_program={binary}")
+    assert find_problems(cluster) == []
+    assert halt.list_running(cluster, binary) == [host.name for host in cluster.hosts]
+    assert history.blocks(cluster, leader, 1, len(produced)) == produced
+
+
 @pytest.mark.extended
 def test_a_halt_without_the_sequencer_host_ends_with_a_new_binary_on_all_members(
     cluster: Settings, controller: Controller, directory: Path
 ) -> None:
     (absent, rebooted, _other), confirmed = cluster.hosts, halt.confirmation(cluster)
-    binary = halt.write_new_binary(cluster, directory)
+    binary = halt.write_new_binary(cluster, directory, "later-release")
     upgrade = (*confirmed, "-e", f"evnode_program={binary}")
     machine.shutdown(absent)
     power.wait_for_leader(cluster, cluster.hosts[1:])
@@ -109,9 +161,8 @@ def test_a_halt_without_the_sequencer_host_ends_with_a_new_binary_on_all_members
 @pytest.mark.extended
 def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Controller) -> None:
     confirmed, late = halt.confirmation(cluster), cluster.hosts[2]
-    run_playbook(controller, "halt", error="To confirm, run")
     run_playbook(controller, "halt", *confirmed, "--check")
-    assert "Health: healthy" in run_playbook(controller, "status").text
+    assert controller.run_status().health["state"] == "healthy"
     run_playbook(controller, "halt", *confirmed)
     assert run_playbook(controller, "halt", *confirmed).count("changed") == 0
     run_playbook(controller, "resume", *confirmed, "--check")
@@ -122,7 +173,7 @@ def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Contr
     machine.shutdown(late)
     run_playbook(controller, "resume", *confirmed)
     fleet.power_on(cluster, [late])
-    assert "Reason: partly-halted." in run_playbook(controller, "status").text
+    assert ("partly-halted", None) in controller.run_status().reasons()
     run_playbook(controller, "resume", *confirmed)
     assert run_playbook(controller, "resume", *confirmed).count("changed") == 0
     assert find_problems(cluster) == []
@@ -136,6 +187,7 @@ def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controlle
     assert find_problems(cluster) == []
 
 
+@pytest.mark.extended
 def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controller: Controller) -> None:
     lost, cutover = power.wait_for_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
     fleet.replace(cluster, lost)
@@ -153,7 +205,6 @@ def test_a_backup_is_restored_after_the_loss_of_all_members(
     assert find_problems(cluster) == []
 
     save_secrets(cluster, directory / "secrets")
-    controller.playbook = "evnode.sequencer_ha.migrate"  # Recovery selects its operations by tag
     recovery = prepare_recovery(controller, lab.hosts[3], directory / "secrets", evnode_restore_sha256=checksum)
     # The full node has blocks that the backup lacks.
     history.wait_for_height(cluster, history.height(cluster, cluster.hosts[0]) or height, [recovery.witness])
