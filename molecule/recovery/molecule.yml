@@ -1,5 +1,5 @@
 ---
-# Maintenance, rebuild, replacement, backup and restore, with the installed collection.
+# Member swap, maintenance, upgrade, halt, rebuild, backup and restore, with the installed collection.
 verifier:
   name: testinfra
   directory: .

@@ -8,7 +8,9 @@ The collection is installed from its tarball. The tests build on each other. nod
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
+import os
 import re
 import tarfile
 import time
@@ -18,15 +20,31 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import fleet, machine
+from lab import execution, fleet, machine, traffic
+from lab.execution.traffic import Sender
 from lab.rpc import Block
 from lab.settings import Host, Settings
-from lab.testkit import halt, history, leaks, power
+from lab.shell import wait_for
+from lab.testkit import archive, guard, halt, history, leaks, power
 from lab.testkit.playbook import Controller, Outcome
-from lab.testkit.recovery import destroy_members, download_backup, prepare_recovery, save_secrets, upload_backup
+from lab.testkit.recovery import (
+    Recovery,
+    destroy_members,
+    download_backup,
+    prepare_recovery,
+    save_secrets,
+    upload_backup,
+)
 from lab.testkit.tarball import build_tarball, install_tarball
 
 BYTECODE = True
+EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
+EXECUTION = os.environ.get("LAB_EXECUTION", "")
+VOLATILE = not EXTENDED  # without a real fsync, the checkpoint copies every file
+OVERRIDES = {"jwt_file": "/etc/ethereum/jwt.hex"} if EXECUTION else {}
+# The full node keeps dialling the old members' port.
+WITHOUT_PEERS = {"evnode_extra_peers": [], "evnode_config_overrides": {"p2p.listen_address": "/ip4/0.0.0.0/tcp/7677"}}
+WITHOUT_EVM = pytest.mark.skipif(bool(EXECUTION), reason="not applicable: it leaves out the execution client's data")
 
 
 @pytest.fixture(scope="module")
@@ -52,6 +70,8 @@ def run_playbook(controller: Controller, name: str, *arguments: str, error: str 
 
 def write_inventory(lab: Settings, members: list[Host]) -> None:
     inventory = fleet.inventory(lab, members)
+    if EXECUTION:
+        inventory["all"]["vars"] = {"evnode_execution_service": execution.UNIT}
     lab.inventory.write_text(yaml.safe_dump(inventory, sort_keys=False), encoding="utf-8")
 
 
@@ -60,7 +80,9 @@ def first_blocks(lab: Settings, controller: Controller, directory: Path) -> list
     """The blocks of a first cluster, which has node-5 in place of node-3."""
     members = [*lab.hosts[:2], lab.hosts[4]]
     write_inventory(lab, members)
-    run_playbook(controller, "migrate", "--skip-tags", "preflight,plan,verify")
+    archive.pack(members[0], directory / "unit.tar", "-C", "/", f"etc/systemd/system/{lab.layout.unit}.service")
+    outcome = run_playbook(controller, "migrate", "--skip-tags", "preflight,plan,verify")
+    assert "data is now a symlink, so a backup of it contains no blocks" in outcome.text
     leader = power.wait_for_leader(lab, members)
     return history.blocks(lab, leader, 1, history.height(lab, leader) or 1)
 
@@ -78,6 +100,27 @@ def find_problems(cluster: Settings) -> list[str]:
     power.wait_for_leader(cluster)
     receipt = history.receipt(cluster, cluster.hosts[0])
     return history.cluster_problems(cluster, receipt["n"], receipt["hash"])
+
+
+def shell(host: Host, script: str) -> str:
+    return machine.execute(host, ["sh", "-ec", script], timeout=600).stdout
+
+
+def kill_at(controller: Controller, arguments: list[str], task: str, host: Host, path: str, *, cut_power: bool) -> None:
+    """Kill the controller once a task has started and a host has the file `path`."""
+    with controller.start("killed", arguments) as run:
+
+        def pending() -> str | None:
+            if task in run.tasks() and os.path.lexists(machine.root(host) / path.lstrip("/")):
+                return None
+            assert not run.has_exited(), run.wait().errors()
+            return f"the run is at {run.tasks()[-1:]}"
+
+        wait_for(f"{path} during {task!r}", pending, timeout=600, interval=0.1)
+        if cut_power:
+            machine.power_cut(host)
+    if cut_power:
+        fleet.power_on(controller.lab, [host])
 
 
 def test_tarball_contains_only_the_collection(tarball: Path) -> None:
@@ -98,6 +141,32 @@ def test_a_member_is_swapped_for_another_host(lab: Settings, first_blocks: list[
     assert history.mode(lab, removed) != "raft"
     assert history.find_double_signing(lab) == []
     machine.power_cut(removed)
+
+
+def test_an_archive_of_each_home_has_the_blocks_and_the_configuration(cluster: Settings) -> None:
+    for host in cluster.hosts:
+        assert archive.missing_from_home(cluster, host) == []
+
+
+@pytest.mark.skipif(
+    not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in node has no command unsafe-clean"
+)
+@pytest.mark.extended
+def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Settings) -> None:
+    layout = cluster.layout
+    for host in cluster.hosts:
+        # As root, and with the old db_path, whatever evnode.yaml says.
+        old = ["--home", layout.home, "--evnode.db_path=data"]
+        cleaned = machine.execute(host, [layout.binary, "unsafe-clean", "--home", "/root/old"], check=False)
+        assert cleaned.returncode == 0, "the command has to work on another home for this test to mean anything"
+        shell(host, f"mkdir -p /root/old/config; ln -s {layout.home}/data /root/old/data")
+        cleaned = machine.execute(host, [layout.binary, "unsafe-clean", "--home", "/root/old"], check=False)
+        assert cleaned.returncode != 0 and "not a directory" in cleaned.stderr
+        assert shell(host, f"find {layout.home}/data.store -name MANIFEST")
+        if not EXECUTION:
+            start = [layout.binary, "start", *old, f"--evnode.signer.passphrase_file={layout.passphrase_file}"]
+            started = machine.execute(host, ["timeout", "20", *start], check=False)
+            assert started.returncode == 1 and f"{layout.home}/data" in started.stderr, started.stderr
 
 
 def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, controller: Controller) -> None:
@@ -179,6 +248,7 @@ def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Contr
     assert find_problems(cluster) == []
 
 
+@WITHOUT_EVM
 def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controller: Controller) -> None:
     member = power.wait_for_following_joiner(cluster)
     run_playbook(controller, "rebuild", "-e", f"evnode_rebuild={member.name}")
@@ -188,6 +258,7 @@ def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controlle
 
 
 @pytest.mark.extended
+@WITHOUT_EVM
 def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controller: Controller) -> None:
     lost, cutover = power.wait_for_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
     fleet.replace(cluster, lost)
@@ -196,21 +267,141 @@ def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controll
     assert find_problems(cluster) == []
 
 
-def test_a_backup_is_restored_after_the_loss_of_all_members(
-    lab: Settings, cluster: Settings, controller: Controller, directory: Path, note: Callable[[str], None]
-) -> None:
-    backup = run_playbook(controller, "backup")
-    height = download_backup(cluster, backup, directory / "backup.tar")
-    checksum = re.findall(r"evnode_restore_sha256=(\w+)", backup.text)[0]
-    assert find_problems(cluster) == []
+@pytest.mark.extended
+def test_an_interrupted_backup_is_finished_by_the_same_command(cluster: Settings, controller: Controller) -> None:
+    follower, task = power.wait_for_following_joiner(cluster), "Stop the follower to copy the changed files"
+    arguments = ["--tags", "backup", "-e", f"evnode_backup_from={follower.name}"]
+    checkpoint = f"evnode-checkpoint-{cluster.layout.unit}.service"
+    for cut_power in (True, False):
+        with guard.hold_stop(cluster, follower, checkpoint):
+            kill_at(controller, arguments, task, follower, guard.STOP_IS_HELD, cut_power=cut_power)
+        leader = power.wait_for_leader(cluster)
+    history.wait_for_height(cluster, (history.height(cluster, leader) or 0) + 10)
+    outcome = controller.run("backup", *arguments)
+    assert outcome.code == 0, outcome.errors()
+    assert len(shell(follower, "ls -A /var/backups/evnode").split()) == 1
 
+
+@pytest.fixture(scope="module")
+def recovery(lab: Settings, cluster: Settings, controller: Controller, directory: Path) -> Recovery:
     save_secrets(cluster, directory / "secrets")
-    recovery = prepare_recovery(controller, lab.hosts[3], directory / "secrets", evnode_restore_sha256=checksum)
-    # The full node has blocks that the backup lacks.
-    history.wait_for_height(cluster, history.height(cluster, cluster.hosts[0]) or height, [recovery.witness])
-    destroy_members(cluster)
-    upload_backup(cluster.hosts[0], directory / "backup.tar")
+    return prepare_recovery(controller, lab.hosts[3], directory / "secrets", evnode_overrides=OVERRIDES)
+
+
+def test_a_backup_is_written_while_the_chain_continues(
+    recovery: Recovery, controller: Controller, directory: Path, note: Callable[[str], None]
+) -> None:
+    lab, leader = recovery.lab, power.wait_for_leader(recovery.lab)
+    begin = history.height(lab, leader) or 0
+    if EXTENDED and not EXECUTION:
+        traffic.start(lab, leader.name, 20)
+    with Sender(leader) if EXECUTION else contextlib.nullcontext():
+        outcome = run_playbook(controller, "backup")
+    assert "does NOT contain the signing key" in outcome.text
+    if EXTENDED:  # CI's machine may stall the only running follower for longer than the leader's lease
+        assert power.wait_for_leader(lab) == leader
+    note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.max_block_gap_s(lab, leader, begin):.2f} s")
+    recovery.settings["evnode_restore_sha256"] = re.findall(r"evnode_restore_sha256=(\w+)", outcome.text)[0]
+    # The full node gets blocks that the backup lacks.
+    wanted = download_backup(lab, outcome, directory / "backup.tar") + (100 if EXTENDED else 10)
+    with Sender(leader) if EXECUTION else contextlib.nullcontext():
+        history.wait_for_height(lab, wanted, [recovery.witness], timeout=600)
+    traffic.stop(lab)
+    assert find_problems(lab) == []
+
+
+@pytest.mark.extended
+def test_a_restore_is_refused_while_a_member_exists(recovery: Recovery) -> None:
+    outcome = recovery.run("member")
+    assert outcome.code != 0 and "node-1 still belongs to the cluster" in outcome.text
+
+
+@pytest.fixture(scope="module")
+def blank(recovery: Recovery, directory: Path) -> Host:
+    """node-1 after the loss of all members, with the backup on it."""
+    destroy_members(recovery.lab)
+    upload_backup(recovery.lab.hosts[0], directory / "backup.tar")
+    return recovery.lab.hosts[0]
+
+
+@pytest.mark.extended
+def test_bad_input_is_refused_before_anything_changes(recovery: Recovery, blank: Host) -> None:
+    layout = recovery.lab.layout
+
+    def refused(reason: str, **settings: object) -> None:
+        outcome = recovery.run("refused", **settings)
+        assert outcome.code != 0 and reason in outcome.text, outcome.errors()
+
+    shell(blank, f"mkdir -p {layout.user_home}; mount -t tmpfs -o size=64m,mode=755 small {layout.user_home}")
+    refused(f"add home: {layout.home} to evnode_overrides")
+    refused("of free disk space", evnode_overrides={**OVERRIDES, "home": layout.home})
+    shell(blank, f"umount {layout.user_home}; rmdir {layout.user_home}")
+    checked = recovery.run("check", "--check")
+    assert checked.code == 0, checked.errors()
+    created = [layout.user_home, layout.binary, "/etc/evnode-ha", "/var/lib/evnode-ha"]
+    assert not shell(blank, f"ls -d {' '.join(created)} 2>/dev/null || getent passwd {layout.user} || true")
+
+
+@pytest.mark.extended
+def test_an_interrupted_restore_starts_no_sequencer(recovery: Recovery, blank: Host) -> None:
+    arguments, layout = recovery.arguments(**WITHOUT_PEERS), recovery.lab.layout
+    for task, path, cut_power in (
+        ("Install the service account, the binary and the chain data", layout.binary, True),
+        ("Install the keys and the unit, and start a full node", f"{layout.home}/config/signer.json", False),
+        ("Catch up with the DA layer and the full nodes", f"/etc/evnode-ha/{layout.unit}/current", True),
+    ):
+        kill_at(recovery.controller, arguments, task, blank, path, cut_power=cut_power)
+    assert history.mode(recovery.lab, blank) == "follower"
+
+
+@pytest.mark.skipif(
+    bool(os.environ.get("EVNODE_BINARY")), reason="not applicable: the real node catches up from the DA layer"
+)
+@pytest.mark.extended
+def test_block_production_is_refused_behind_a_full_node(recovery: Recovery, blank: Host) -> None:
+    alone = {**WITHOUT_PEERS, "evnode_health_timeout": 10, **recovery.confirmation()}
+    behind = recovery.run("behind", **alone, evnode_restore_accept_fork=["da", "full_nodes"])
+    assert behind.code != 0 and f"is at height {recovery.height()}. Add that node" in behind.text, behind.errors()
+    # No other playbook gets around the confirmation.
+    for tags in ("all", "rollback"):
+        outcome = recovery.controller.run("other", "--tags", tags)
+        assert outcome.code != 0 and history.mode(recovery.lab, blank) == "follower", outcome.tail()
+
+
+@pytest.mark.usefixtures("blank")
+def test_the_backup_is_restored_after_the_loss_of_all_members(recovery: Recovery, note: Callable[[str], None]) -> None:
     recovery.restore(note)
 
+
+@pytest.mark.extended
+def test_the_restored_sequencer_becomes_a_new_cluster(recovery: Recovery, note: Callable[[str], None]) -> None:
+    recovery.migrate(3, note)
+
+
+@WITHOUT_EVM
+@pytest.mark.extended
+def test_the_home_of_a_member_is_restored(recovery: Recovery, directory: Path, note: Callable[[str], None]) -> None:
+    lab, layout, first = recovery.lab, recovery.lab.layout, recovery.lab.hosts[0]
+    follower = power.wait_for_following_joiner(lab)
+    shell(follower, f"systemctl stop {layout.unit}")
+    archive.pack(follower, directory / "home.tar", "-C", "/", layout.home.lstrip("/"))
+    history.wait_for_height(lab, recovery.height() + 5, [recovery.witness])
+    destroy_members(lab)
+    shell(first, f"useradd --system --user-group --create-home {layout.user}")
+    archive.unpack(first, directory / "home.tar", "/")
+    settings = {"evnode_restore_from": layout.home, "evnode_restore_secrets": "", "evnode_restore_sha256": ""}
+    overrides = {"user": layout.user, "binary": layout.binary, "passphrase_file": layout.passphrase_file}
+    checked = recovery.run("without-unit", "--check", **settings, evnode_overrides=overrides)
+    assert checked.code == 0, checked.errors()
+
+    archive.unpack(first, directory / "unit.tar", "/")
+    machine.install_binary(first, Path(str(recovery.settings["evnode_program"])), layout.binary)
+    shell(first, f"systemctl daemon-reload; systemctl enable --now {layout.unit}")
+    preflight = recovery.controller.run("preflight", "--tags", "preflight")
+    assert preflight.code != 0 and "restored-home" in preflight.text and "unit-inactive" not in preflight.text
+    recovery.restore(note, **settings)
+
+
+def test_no_log_contains_a_secret(cluster: Settings, directory: Path) -> None:
     scanner = leaks.SecretScanner(leaks.secrets_of(cluster))
     assert not [log.name for log in directory.glob("*.log") if scanner.in_file(log)]
