@@ -169,14 +169,47 @@ def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Se
             assert started.returncode == 1 and f"{layout.home}/data" in started.stderr, started.stderr
 
 
-def test_the_leader_stays_in_maintenance_until_it_is_resumed(cluster: Settings, controller: Controller) -> None:
+@pytest.fixture(scope="module")
+def in_maintenance(cluster: Settings, controller: Controller) -> Host:
+    """The former leader, whose host is off."""
     member = power.wait_for_leader(cluster)
-    run_playbook(controller, "maintenance", "-e", f"evnode_maintenance={member.name}")
+    outcome = run_playbook(controller, "maintenance", "-e", f"evnode_maintenance={member.name}")
+    assert "no further failure is tolerated" in outcome.text, outcome.tail()
     machine.shutdown(member)
-    fleet.power_on(cluster, [member])
-    power.wait_for_leader(cluster, [host for host in cluster.hosts if host != member])
-    assert not machine.pids(member, f"{cluster.layout.unit}.service")
-    run_playbook(controller, "resume", "-e", f"evnode_maintenance={member.name}")
+    return member
+
+
+@pytest.mark.extended
+def test_status_knows_the_maintenance_of_a_host_that_is_off(controller: Controller, in_maintenance: Host) -> None:
+    status = controller.run_status()
+    assert ("maintenance", in_maintenance.name) in status.reasons()
+    assert "has led for" in status.outcome.text
+
+
+def test_a_maintenance_survives_a_reboot(cluster: Settings, in_maintenance: Host) -> None:
+    fleet.power_on(cluster, [in_maintenance])
+    power.wait_for_leader(cluster, [host for host in cluster.hosts if host != in_maintenance])
+    assert not machine.pids(in_maintenance, f"{cluster.layout.unit}.service")
+
+
+@pytest.mark.extended
+def test_runs_that_need_the_member_are_refused(cluster: Settings, controller: Controller, in_maintenance: Host) -> None:
+    other = next(host for host in reversed(cluster.hosts) if host != in_maintenance)
+    errors = {"maintenance": "would leave no quorum", "rollback": f"-e evnode_maintenance={in_maintenance.name}"}
+    for name, error in errors.items():
+        refused = run_playbook(controller, name, "-e", f"evnode_maintenance={other.name}", error=error)
+        assert refused.count("changed") == 0
+
+
+def test_resume_ends_the_maintenance(cluster: Settings, controller: Controller, in_maintenance: Host) -> None:
+    """In an extended run, the cluster has lost its quorum meanwhile."""
+    other = next(host for host in reversed(cluster.hosts) if host != in_maintenance)
+    if EXTENDED:
+        machine.shutdown(other)
+    outcome = run_playbook(controller, "resume", "-e", f"evnode_maintenance={in_maintenance.name}")
+    if EXTENDED:
+        assert "Block production has resumed" in outcome.text, outcome.tail()
+        fleet.power_on(cluster, [other])
     assert find_problems(cluster) == []
 
 

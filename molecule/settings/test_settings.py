@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A change either works or leaves the cluster as it was, and a member can be taken out for maintenance."""
+"""A change either works or leaves the cluster as it was."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_progress import included_height
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient
-from lab import chain, fleet, machine, network
+from lab import chain, machine, network
 from lab.shell import wait_for
 from lab.testkit import history, power
 
@@ -179,29 +179,6 @@ def test_a_da_repair_leaves_no_start_height_behind(lab, controller):
     outcome = restart(controller, "repair", {**settings, "evnode_restart": leader})
     assert outcome.code == 0 and f"Restarted {leader}" in outcome.text, outcome.errors()
     assert "needs a restart:" not in outcome.text and "da.start_height is" not in outcome.text, outcome.tail()
-
-
-@pytest.mark.extended
-def test_maintenance(lab, controller):
-    member = power.wait_for_leader(lab)
-    others, name = [host for host in lab.hosts if host != member], f"evnode_maintenance={member.name}"
-    outcome = controller.run("maintenance", "--tags", "maintenance", "-e", name)
-    assert outcome.code == 0 and "no further failure is tolerated" in outcome.text, outcome.tail()
-    for tag, error in (("maintenance", "would leave no quorum"), ("rollback", f"--tags resume -e {name}")):
-        refused = controller.run("refused", "--tags", tag, "-e", f"evnode_maintenance={others[0].name}")
-        assert refused.code != 0 and refused.count("changed") == 0 and error in refused.text, refused.tail()
-    machine.shutdown(member)
-    status = controller.run("status", "--tags", "status").text
-    assert f"{member.name} is stopped for maintenance" in status and "has led for" in status
-    fleet.power_on(lab, [member])
-    assert not machine.pids(member, f"{lab.layout.unit}.service")
-
-    machine.shutdown(others[0])
-    outcome = controller.run("resume", "--tags", "resume", "-e", name)
-    assert outcome.code == 0 and "Block production has resumed" in outcome.text, outcome.tail()
-    fleet.power_on(lab, [others[0]])
-    power.wait_for_leader(lab)
-    assert history.find_double_signing(lab) == []
 
 
 @pytest.mark.extended
