@@ -1,5 +1,5 @@
 ---
-# Wrong settings, a killed controller, and maintenance.
+# Wrong settings, self-repair, a killed controller, and a DA node for each member.
 verifier:
   name: testinfra
   directory: .
