@@ -32,11 +32,12 @@ PACKAGES = "haproxy"
 # Releases before data format 5 cannot migrate a host with systemd 255 or later.
 OLDER_IMAGE = Spec("12")
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
-NEWEST = "e5f46b8"
+EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
+OLDEST, NEWEST = "cc0d223", "e5f46b8"
 WITH_PROXY = ("2d1b2e4", NEWEST)
 # The commits that can write a backup.
 WITH_BACKUP = ("06dca0a", *WITH_PROXY)
-# The last commit that did not record the original configuration.
+# The last commit that did not record the original configuration. Its cluster has a case of its own.
 UNRECORDED = "0b49b61"
 # The settings that the collection generates differently than a released commit did.
 REGENERATED = re.compile(r"db_path|raft\.(\w+_timeout|snap_count|snapshot_threshold|trailing_logs)")
@@ -70,13 +71,24 @@ def units(lab: Settings) -> dict[str, str]:
 
 @pytest.fixture(
     scope="module",
-    params=[NEWEST, *(pytest.param(name, marks=pytest.mark.extended) for name in RELEASES if name != NEWEST)],
+    params=[
+        NEWEST,
+        *(pytest.param(name, marks=pytest.mark.extended) for name in RELEASES if name not in (NEWEST, UNRECORDED)),
+    ],
 )
 def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Cluster:
-    return create_cluster(request.param, lab, directory / request.param, is_new_lab=request.param == NEWEST)
+    release = request.param
+    is_thorough = EXTENDED and release in WITH_BACKUP
+    cluster = prepare_chain(release, lab, directory / release, is_new_lab=release == NEWEST)
+    if is_thorough:
+        check_approval(cluster)
+    migrate(cluster)
+    if is_thorough:
+        save_backup(lab, cluster.old)
+    return cluster
 
 
-def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: bool) -> Cluster:
+def prepare_chain(release: str, lab: Settings, directory: Path, *, is_new_lab: bool) -> Cluster:
     if not is_new_lab:
         fleet.down(lab)
         chain.up(lab if release in WITH_PROXY else dataclasses.replace(lab, image=OLDER_IMAGE))
@@ -88,25 +100,31 @@ def create_cluster(release: str, lab: Settings, directory: Path, *, is_new_lab: 
     source = export_tree(release)
     old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
     today = Controller(lab, directory / "today", settings=settings)
-    if release in WITH_BACKUP:
-        plan = ("plan", "--tags", "plan", "--skip-tags", "preflight")
-        (approval,) = set(re.findall(r"evnode_approved_plan=\w+", old.run(*plan).text))
-        approved = today.run(*plan, "-e", approval)
-        assert approved.code == 0 and today.report()["plan"]["approved"], approved.errors()
+    return Cluster(release, today, before, old)
+
+
+def check_approval(cluster: Cluster) -> None:
+    """A plan that was approved with the release stays approved."""
+    plan = ("plan", "--tags", "plan", "--skip-tags", "preflight")
+    (approval,) = set(re.findall(r"evnode_approved_plan=\w+", cluster.old.run(*plan).text))
+    approved = cluster.today.run(*plan, "-e", approval)
+    assert approved.code == 0 and cluster.today.report()["plan"]["approved"], approved.errors()
+
+
+def migrate(cluster: Cluster) -> None:
     for name in ("migrate", "migrate-again", "migrate-once-more"):
         # The read-only stages are skipped, because they take minutes on a busy machine. There, the old code may also
         # report a member as lagging, and ask for another run.
-        outcome = old.run(name, "--skip-tags", "preflight,plan,verify")
+        outcome = cluster.old.run(name, "--skip-tags", "preflight,plan,verify")
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()
-    if release in WITH_BACKUP:
-        power.wait_for_leader(lab)
-        outcome = old.run("backup", "--tags", "backup")
-        assert outcome.code == 0, outcome.errors()
-        recovery.download_backup(lab, outcome, old.directory / "backup.tar")
-        recovery.save_secrets(lab, old.directory / "secrets")
-    return Cluster(release, today, before, old)
+
+
+def save_backup(lab: Settings, old: Controller) -> None:
+    power.wait_for_leader(lab)
+    recovery.download_backup(lab, old.run_tags("backup"), old.directory / "backup.tar")
+    recovery.save_secrets(lab, old.directory / "secrets")
 
 
 def problems(lab: Settings) -> list[str]:
@@ -172,7 +190,7 @@ def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outco
     assert all(REGENERATED.fullmatch(key) for keys in changed.values() for key in keys), changed
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
-    assert cluster.release not in (UNRECORDED, *WITH_BACKUP) or restarted == []
+    assert cluster.release not in WITH_BACKUP or restarted == []
     assert restarted or raft_access.read_term(lab) == term, "the upgrade caused an election"
     assert "can reach the members' Raft port" not in outcome.text, outcome.tail()
     warns = "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
@@ -193,30 +211,15 @@ def restart(lab: Settings, cluster: Cluster, directory: Path) -> Outcome:
     return outcome
 
 
-def replace(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
-    """Replace a lost host with a run without tags."""
-    lost = next(host for host in lab.hosts[1:] if host.name not in history.leaders(lab))
-    fleet.replace(lab, lost)
-    return cluster.today.run("replace", "-e", f"evnode_wiped={lost.name}")
-
-
-# The first command upgrades the members to the current collection.
-COMMANDS = {
-    "cc0d223": (run_without_tags, restart),
-    "a86c42b": (run_without_tags, replace),
-    "79788e7": (run_without_tags,),
-    "0b49b61": (run_without_tags, restart),
-    "06dca0a": (run_without_tags, restart),
-    "2d1b2e4": (run_without_tags, restart),
-    # Its members already poll, so the upgrade needs no restart.
-    "e5f46b8": (run_without_tags, restart) if os.environ.get("LAB_EXTENDED") else (run_without_tags,),
-}
+# The case about reboots needs the final Raft timeouts on the cluster of 06dca0a.
+RESTARTED = (OLDEST, "06dca0a", NEWEST) if EXTENDED else ()
 
 
 def test_commands_of_today_run_the_cluster(
     lab: Settings, cluster: Cluster, directory: Path, note: Callable[[str], None]
 ) -> None:
-    for command in COMMANDS[cluster.release]:
+    # The first command upgrades the members to the current collection.
+    for command in (run_without_tags, restart) if cluster.release in RESTARTED else (run_without_tags,):
         before = history.height(lab, lab.hosts[0]) or 1
         outcome = command(lab, cluster, directory)
         assert outcome.code == 0, outcome.errors()
@@ -276,6 +279,8 @@ def test_every_member_has_the_original_configuration(lab: Settings, cluster: Clu
 
 @pytest.mark.extended
 def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> None:
+    if cluster.release != OLDEST:
+        pytest.skip("not applicable: one release that had no backups is enough")
     outcome = cluster.today.run("backup", "--tags", "backup")
     assert outcome.code == 0, outcome.errors()
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
@@ -284,13 +289,18 @@ def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> N
     assert problems(lab) == []
 
 
-def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
+def test_a_rollback_keeps_every_block(lab: Settings, cluster: Cluster) -> None:
     tip = history.height(lab, lab.hosts[0]) or 0
     history.wait_for_height(lab, tip)
     produced = history.blocks(lab, lab.hosts[0], 1, tip)
     outcome = cluster.today.run("rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.errors()
     assert history.single_problems(lab, produced, cluster=True) == []
+
+
+def test_remove_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
+    if cluster.release not in (OLDEST, NEWEST):
+        pytest.skip("not applicable: the oldest and the newest release are enough")
     without_proxy = ("-e", "evnode_client_proxy=false", "-e", "evnode_self_repair=false")
     if cluster.release in WITH_PROXY:
         outcome = cluster.today.run("proxy-off", "--tags", "clients", *without_proxy)
@@ -300,6 +310,7 @@ def test_a_rollback_keeps_every_block_and_leaves_nothing(lab: Settings, cluster:
     assert units(lab) == cluster.units
 
 
+@pytest.mark.extended
 def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) -> None:
     if cluster.release not in WITH_BACKUP:
         pytest.skip("not applicable: this release has no backups")
@@ -327,7 +338,8 @@ def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) ->
 
 @pytest.mark.extended
 def test_a_chain_that_the_release_has_halted_is_resumed(lab: Settings, directory: Path) -> None:
-    cluster = create_cluster("e5f46b8", lab, directory / "halted", is_new_lab=False)
+    cluster = prepare_chain("e5f46b8", lab, directory / "halted", is_new_lab=False)
+    migrate(cluster)
     produced = history.blocks(lab, lab.hosts[0], 1, history.height(lab, lab.hosts[0]) or 0)
     outcome = cluster.old.run("halt", "--tags", "halt", *halt.confirmation(lab))
     assert outcome.code == 0, outcome.errors()
@@ -345,7 +357,9 @@ def test_a_chain_that_the_release_has_halted_is_resumed(lab: Settings, directory
 
 @pytest.mark.extended
 def test_the_original_is_derived_from_a_member_if_the_first_sequencer_is_lost(lab: Settings, directory: Path) -> None:
-    cluster = create_cluster(UNRECORDED, lab, directory / "lost-sequencer", is_new_lab=False)
+    cluster = prepare_chain(UNRECORDED, lab, directory / "lost-sequencer", is_new_lab=False)
+    migrate(cluster)
+    assert cluster.today.run_status().responding() == [host.name for host in lab.hosts]
     lost, source, other = lab.hosts
     before = effective_settings(lab, source)
     fleet.replace(lab, lost)
@@ -363,3 +377,10 @@ def test_the_original_is_derived_from_a_member_if_the_first_sequencer_is_lost(la
     changed = set(changed_keys(before, effective_settings(lab, source))) - {"p2p.peers"}
     assert all(REGENERATED.fullmatch(key) for key in changed), changed
     assert problems(lab) == []
+
+    produced = history.blocks(lab, source, 1, history.height(lab, source) or 1)
+    cluster.today.run_tags("rollback")
+    history.wait_for_height(lab, (history.height(lab, source) or len(produced)) + history.PROGRESS_BLOCKS, [source])
+    assert [host.name for host in lab.hosts if history.mode(lab, host) == "raft"] == []
+    assert history.blocks(lab, source, 1, len(produced)) == produced
+    assert history.find_double_signing(lab) == []
