@@ -2,16 +2,15 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Clients of nginx, on the old sequencer's host and in a Docker container there, through every planned change."""
+"""Clients of nginx in front of a loopback port of the old sequencer, through every planned change."""
 
 from __future__ import annotations
 
-import contextlib
 import json
 
 import pytest
 
-from lab import chain, fleet, machine
+from lab import chain, machine
 from lab.testkit import front_ends
 from lab.testkit.clients import Client
 
@@ -30,32 +29,21 @@ CHANGES = {
 
 @pytest.fixture
 def run_unnoticed(lab, controller, note):
-    def run(name, ports, *arguments):
-        with contextlib.ExitStack() as stack:
-            clients = {port: stack.enter_context(Client(lab, lab.hosts[0], tls_port=port)) for port in ports}
+    def run(name, *arguments):
+        with Client(lab, lab.hosts[0], tls_port=front_ends.HOST_PORT) as client:
             outcome = controller.run(name, *arguments)
         assert outcome.code == 0, outcome.errors()
-        for port, client in clients.items():
-            count = client.count()
-            note(f"{name}, port {port}: {count}")
-            # The one request that was on its way to the node when the rules were loaded.
-            assert len(count.errors) <= (1 if name.endswith("migrate") else 0), count.errors
-            assert (count.lost, count.twice) == ([], [])
+        count = client.count()
+        note(f"{name}: {count}")
+        # The one request that was on its way to the node when the rules were loaded.
+        assert len(count.errors) <= (1 if name.endswith("migrate") else 0), count.errors
+        assert (count.lost, count.twice) == ([], [])
         return outcome
 
     return run
 
 
-def test_a_port_on_all_addresses(lab, run_unnoticed):
-    front_ends.start_on_host(lab.hosts[0])
-    front_ends.start_in_container(lab, lab.hosts[0])
-    for name, arguments in CHANGES.items():
-        run_unnoticed(f"wildcard-{name}", (front_ends.HOST_PORT, front_ends.CONTAINER_PORT), *arguments)
-
-
 def test_a_port_on_loopback(lab, controller, run_unnoticed):
-    fleet.down(lab)
-    chain.up(lab)
     host, unit, port = lab.hosts[0], lab.layout.unit, lab.layout.ports["app"]
     script = f"sed -i s/0.0.0.0:{port}/127.0.0.1:{port}/ /etc/systemd/system/{unit}.service; systemctl daemon-reload"
     machine.execute(host, ["sh", "-ec", f"{script}; systemctl restart {unit}"])
@@ -66,7 +54,7 @@ def test_a_port_on_loopback(lab, controller, run_unnoticed):
     named = ("-e", json.dumps({"evnode_proxy_ports": [port]}))
 
     def run(name):
-        return run_unnoticed(f"loopback-{name}", [front_ends.HOST_PORT], *CHANGES[name], *named)
+        return run_unnoticed(f"loopback-{name}", *CHANGES[name], *named)
 
     assert "unencrypted" in controller.run("named", "--tags", "plan", *named).text
     run("migrate")

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import time
 
@@ -14,12 +15,14 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
 from lab import machine
 from lab.shell import wait_for
-from lab.testkit import history, partial_faults, power, stalled_leader, upkeep
+from lab.testkit import front_ends, history, partial_faults, power, stalled_leader, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
 
 HOSTS = 3
 BYTECODE = True
-PACKAGES = "haproxy"
+EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
+PACKAGES = front_ends.PACKAGES if EXTENDED else "haproxy"
+NGINX_PORTS = (front_ends.HOST_PORT, front_ends.CONTAINER_PORT) if EXTENDED else ()
 SETTINGS = {"evnode_client_proxy": True}
 
 
@@ -45,24 +48,38 @@ def client_reasons(controller):
 
 @pytest.fixture
 def run_unnoticed(lab, controller, note):
-    def run(name, *arguments):
+    def run(name, *arguments, nginx_ports=()):
         host = lab.hosts[0]
-        with Client(lab, host) as outside, Client(lab, host, 5, "127.0.0.1", runs_on=host) as local:
+        with contextlib.ExitStack() as stack:
+            outside = stack.enter_context(Client(lab, host))
+            local = stack.enter_context(Client(lab, host, 5, "127.0.0.1", runs_on=host))
+            behind_nginx = {port: stack.enter_context(Client(lab, host, 5, tls_port=port)) for port in nginx_ports}
             outcome = controller.run(name, *arguments)
         assert outcome.code == 0, outcome.errors()
         for kind, client in (("outside", outside), ("local", local)):
             count = without_first_reset(client.count(), lab)
             note(f"{name}, {kind}: {count}")
             assert (count.errors, count.lost, count.twice) == ([], [], [])
+        for port, client in behind_nginx.items():
+            count = client.count()
+            note(f"{name}, nginx on port {port}: {count}")
+            # The one request that was on its way to the node when the rules were loaded.
+            assert len(count.errors) <= (1 if name == "migrate" else 0), count.errors
+            assert (count.lost, count.twice) == ([], [])
         return outcome
 
     return run
 
 
+@pytest.fixture(scope="module", autouse=True)
+def _prepared(lab, controller):
+    if NGINX_PORTS:
+        front_ends.start_on_host(lab.hosts[0])
+        front_ends.start_in_container(lab, lab.hosts[0])
+    assert "A proxy on every member sends clients of TCP port 9090" in controller.run_tags("prepare").text
+
+
 def test_no_rule_is_loaded_unless_every_proxy_reaches_every_member(lab, controller):
-    prepared = controller.run("prepare", "--tags", "prepare")
-    assert prepared.code == 0, prepared.errors()
-    assert "A proxy on every member sends clients of TCP port 9090" in prepared.text
     rule = f"ip saddr {lab.hosts[2].address} tcp dport 9310 drop"
     sh(lab.hosts[1], f"nft 'table inet own {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}'")
     outcome = controller.run("blocked", "--tags", "clients")
@@ -72,7 +89,7 @@ def test_no_rule_is_loaded_unless_every_proxy_reaches_every_member(lab, controll
 
 
 def test_migration(lab, controller, run_unnoticed):
-    outcome = run_unnoticed("migrate", "--tags", "cutover,finalize")
+    outcome = run_unnoticed("migrate", "--tags", "cutover,finalize", nginx_ports=NGINX_PORTS)
     assert "The proxy held requests for" in outcome.text
     again = controller.run("again")
     assert (again.code, again.count("changed")) == (0, 0), again.tail()
@@ -81,7 +98,8 @@ def test_migration(lab, controller, run_unnoticed):
 
 
 def test_restart_of_the_leader(lab, run_unnoticed):
-    run_unnoticed("restart", "--tags", "restart", "-e", f"evnode_restart={power.wait_for_leader(lab).name}")
+    leader = power.wait_for_leader(lab)
+    run_unnoticed("restart", "--tags", "restart", "-e", f"evnode_restart={leader.name}", nginx_ports=NGINX_PORTS)
 
 
 def test_power_loss_of_the_leader(lab, controller, note):
@@ -123,7 +141,7 @@ def test_upkeep_of_a_follower(lab, note):
     leader = power.wait_for_leader(lab)
     follower = next(host for host in lab.hosts if host != leader)
     commands = ["restart nftables", "reload nftables", f"restart evnode-proxy-{lab.layout.unit}"]
-    repeats = 10 if os.environ.get("LAB_EXTENDED") else 2
+    repeats = 10 if EXTENDED else 2
     count = upkeep.count_during(
         lab, follower, [f"systemctl reset-failed; systemctl {each}" for each in commands] * repeats
     )
@@ -167,7 +185,8 @@ def test_drill(controller):
 
 def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):
     # The proxy keeps its watch service, even if the inventory asks for neither any more.
-    run_unnoticed("rollback", "--tags", "rollback", "-e", "evnode_client_proxy=false")
+    # The restarts of nftables have removed the rules of Docker, so only the host's nginx is left.
+    run_unnoticed("rollback", "--tags", "rollback", "-e", "evnode_client_proxy=false", nginx_ports=NGINX_PORTS[:1])
     with Client(lab, lab.hosts[1]) as client:
         history.wait_for_height(lab, history.height(lab, lab.hosts[0]) + 2)
     count = client.count()
