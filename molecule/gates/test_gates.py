@@ -92,6 +92,7 @@ def leave_a_failed_handover(lab: Settings, host: Host) -> None:
     machine.execute(host, ["systemctl", "kill", "--signal=SIGKILL", unit])
 
 
+@pytest.mark.extended
 def test_fewer_forks_than_members_is_refused(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
     """The others would time out before the last member's task has started."""
     pid = runtime_state(lab, lab.hosts[0])["MainPID"]

@@ -231,6 +231,7 @@ def test_every_transaction_is_included_once(lab: Settings, migration: Migration,
     )
 
 
+@pytest.mark.extended
 def test_run_without_tags_updates_old_drop_in_and_starts_stopped_member(
     lab: Settings, controller: Controller, migration: Migration
 ) -> None:
@@ -350,6 +351,7 @@ def test_rollback_is_refused_while_an_unreachable_member_may_be_ahead(
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
 
 
+@pytest.mark.extended
 def test_rollback_in_check_mode_changes_nothing(lab: Settings, controller: Controller, migration: Migration) -> None:
     before = Baseline(lab, stores=[host.name for host in lab.hosts], ignore=[f"{lab.layout.home.lstrip('/')}/raft/*"])
     predicted = controller.run("back-foretold", "--tags", "rollback", "--check")
@@ -426,4 +428,8 @@ def test_remove_cleans_up_the_joiners(lab: Settings, controller: Controller, mig
     tip = history.height(lab, lab.hosts[0])
     assert tip
     history.wait_for_height(lab, tip + 2, lab.hosts[:1])
+
+
+@pytest.mark.extended
+def test_a_second_remove_changes_nothing(controller: Controller, migration: Migration) -> None:
     assert controller.run("nothing-left", "--tags", "remove").count("changed") == 0

@@ -79,6 +79,7 @@ def _prepared(lab, controller):
     assert "A proxy on every member sends clients of TCP port 9090" in controller.run_tags("prepare").text
 
 
+@pytest.mark.extended
 def test_no_rule_is_loaded_unless_every_proxy_reaches_every_member(lab, controller):
     rule = f"ip saddr {lab.hosts[2].address} tcp dport 9310 drop"
     sh(lab.hosts[1], f"nft 'table inet own {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}'")
@@ -88,13 +89,17 @@ def test_no_rule_is_loaded_unless_every_proxy_reaches_every_member(lab, controll
     assert not any(map(has_rules, lab.hosts))
 
 
-def test_migration(lab, controller, run_unnoticed):
+def test_migration(lab, run_unnoticed):
     outcome = run_unnoticed("migrate", "--tags", "cutover,finalize", nginx_ports=NGINX_PORTS)
     assert "The proxy held requests for" in outcome.text
+    assert sh(lab.hosts[0], "systemctl is-active haproxy") == "active\n"
+
+
+@pytest.mark.extended
+def test_a_second_run_changes_nothing(controller):
     again = controller.run("again")
     assert (again.code, again.count("changed")) == (0, 0), again.tail()
     assert "Acquire the run lock on the member" not in again.text
-    assert sh(lab.hosts[0], "systemctl is-active haproxy") == "active\n"
 
 
 def test_restart_of_the_leader(lab, run_unnoticed):

@@ -196,10 +196,11 @@ def test_a_revoked_token_is_reported_and_a_mistyped_one_refused(lab, controller,
     ("overrides", "error"),
     [
         ({"rpc.address": "127.0.0.1:7332"}, "changes the port in rpc.address"),
-        pytest.param({"pruning.pruning_mode": "All"}, "invalid pruning mode", marks=pytest.mark.extended),
+        ({"pruning.pruning_mode": "All"}, "invalid pruning mode"),
     ],
 )
 @pytest.mark.usefixtures("cluster")
+@pytest.mark.extended
 def test_refused_before_anything_is_written(controller, overrides, error):
     outcome = restart(controller, "refused", {"evnode_config_overrides": overrides})
     assert outcome.code != 0 and outcome.count("changed") == 0 and error in outcome.text, outcome.tail()
@@ -260,11 +261,16 @@ def test_a_frozen_leader_hands_over_and_repairs_itself(lab):
 
 @pytest.mark.usefixtures("cluster")
 def test_a_failure_on_the_last_member_reverts_all(lab, controller):
-    last = power.wait_for_leader(lab).name
-    variables = {"GOMEMLIMIT": f"{{{{ '2G' if inventory_hostname == '{last}' else '2GiB' }}}}"}
-    outcome = restart(controller, "last", {"evnode_environment": variables})
+    """Each member restarts twice, so only an extended run changes more than one."""
+    if EXTENDED:
+        last, changed, selection = power.wait_for_leader(lab), lab.hosts, {}
+    else:
+        last = power.wait_for_following_joiner(lab)
+        changed, selection = [last], {"evnode_restart": last.name}
+    variables = {"GOMEMLIMIT": f"{{{{ '2G' if inventory_hostname == '{last.name}' else '2GiB' }}}}"}
+    outcome = restart(controller, "last", {"evnode_environment": variables, **selection})
     assert outcome.code != 0 and "malformed GOMEMLIMIT" in outcome.text, outcome.errors()
-    for host in lab.hosts:
+    for host in changed:
         assert f"{host.name} runs with its previous settings again" in outcome.text, outcome.tail()
     assert members_with(lab, "GOMEMLIMIT") == []
     kill_the_leader(lab)
