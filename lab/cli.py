@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import argparse
 import contextlib
-import dataclasses
 import json
 import os
 import sys
+import time
 from collections.abc import Sequence
 
-from lab import chain, fleet, image, machine, network, traffic
+from lab import chain, fleet, image, machine, network
 from lab.errors import LabError
 from lab.rpc import RpcError
 from lab.settings import Settings, from_environment
@@ -43,14 +43,10 @@ def _parser() -> argparse.ArgumentParser:
     ssh = verbs.add_parser("ssh", help="log in as the operator, or run a command (after --)")
     ssh.add_argument("host")
     ssh.add_argument("command", nargs="*")
-    traffic_verbs = verbs.add_parser("traffic", help="send transactions and check their inclusion")
-    traffic_verb = traffic_verbs.add_subparsers(dest="traffic", required=True, metavar="start|stop|check")
-    start = traffic_verb.add_parser("start", help="send to a host's application port in the background")
-    start.add_argument("host")
-    start.add_argument("--rate", type=float, default=20.0, help="transactions a second")
-    traffic_verb.add_parser("stop", help="stop the sender")
-    check = traffic_verb.add_parser("check", help="print JSON; exit code 1 unless each one was included once")
-    check.add_argument("host")
+    traffic = verbs.add_parser("traffic", help="send transactions; exit code 1 if one is lost or included twice")
+    traffic.add_argument("host")
+    traffic.add_argument("--rate", type=float, default=20.0, help="transactions a second")
+    traffic.add_argument("--seconds", type=float, default=60.0, help="Ctrl-C ends it sooner")
     for verb, description in {"save": "snapshot the disks of all hosts", "restore": "restore a snapshot"}.items():
         verbs.add_parser(verb, help=description).add_argument("name")
     return parser
@@ -104,15 +100,13 @@ def _run_command(lab: Settings, options: argparse.Namespace) -> int:
 
 
 def _traffic(lab: Settings, options: argparse.Namespace) -> int:
-    if options.traffic == "start":
-        traffic.start(lab, options.host, options.rate)
-    elif options.traffic == "stop":
-        traffic.stop(lab)
-    else:
-        report = traffic.check(lab, options.host)
-        print(json.dumps(dataclasses.asdict(report), indent=2))
-        return 1 if report.missing or report.duplicate else 0
-    return 0
+    from lab.testkit.clients import Client  # needs the test packages, which `make demo` does not install
+
+    with Client(lab, lab.host(options.host), options.rate) as client, contextlib.suppress(KeyboardInterrupt):
+        time.sleep(options.seconds)
+    count = client.count()
+    print(count)
+    return 1 if count.lost or count.twice or not count.accepted else 0
 
 
 def main(argv: Sequence[str] | None = None) -> int:

@@ -20,7 +20,7 @@ from typing import Any
 import pytest
 import testinfra
 
-from lab import chain, fleet, image, network, traffic
+from lab import chain, fleet, image, network
 from lab.settings import CHECKOUT, MAX_HOSTS, Settings, from_environment
 from lab.testkit.playbook import Controller, ansible_binary
 
@@ -30,7 +30,7 @@ _DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
 
 @pytest.fixture(scope="module")
 def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
-    """A new lab with a chain that is producing blocks. The teardown heals partitions and stops the traffic.
+    """A new lab with a chain that is producing blocks. The teardown heals partitions.
 
     An indirect parameter selects the Debian release.
     """
@@ -48,7 +48,6 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
         fleet.down(settings)
         chain.up(settings, getattr(request.module, "NODE_SETTINGS", None))
     yield settings
-    traffic.stop(settings)
     network.set_cuts(settings, set())
 
 

@@ -14,12 +14,13 @@ from typing import Any
 
 import yaml
 
-from lab import chain, traffic
+from lab import chain
 from lab.celestia.blobs import read_published
 from lab.celestia.devnet import BRIDGE, Devnet
 from lab.settings import Settings
 from lab.shell import wait_for
 from lab.testkit import history
+from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 
 TIMEOUT_S = 120.0
@@ -32,6 +33,7 @@ class Cluster:
         self.logs = lab.checkout / "build" / "celestia" / name
         shutil.rmtree(self.logs, ignore_errors=True)
         self.controller = Controller(lab, self.logs, settings={"evnode_watch_port": 9310, **settings})
+        self.traffic = contextlib.ExitStack()
         self.tokens: set[str] = set()
         self._overrides: dict[str, dict[str, object]] = {}
 
@@ -69,8 +71,8 @@ class Cluster:
 
     def send_transactions(self, member: str) -> None:
         """Only the leader includes the transactions that it receives."""
-        traffic.stop(self.lab)
-        traffic.start(self.lab, member, _TRANSACTIONS_PER_S)
+        self.traffic.close()
+        self.traffic.enter_context(Client(self.lab, self.lab.host(member), _TRANSACTIONS_PER_S))
 
     def lead(self, member: str) -> None:
         self.run("lead", "-e", f"evnode_leader={member}")

@@ -26,5 +26,6 @@ def cluster(request: pytest.FixtureRequest) -> Iterator[Cluster]:
     devnet = Devnet(lab)
     devnet.up()
     cluster = Cluster(lab, devnet, request.path.stem.removeprefix("test_"), getattr(request.module, "SETTINGS", {}))
-    yield cluster
+    with cluster.traffic:
+        yield cluster
     cluster.assert_no_token_was_logged()

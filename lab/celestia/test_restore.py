@@ -8,7 +8,7 @@ from __future__ import annotations
 import json
 import re
 
-from lab import chain, fleet, machine, traffic
+from lab import chain, fleet, machine
 from lab.celestia.cluster import Cluster
 from lab.celestia.devnet import BRIDGE
 from lab.testkit import archive, history
@@ -24,7 +24,7 @@ def test_a_restore_catches_up_through_a_new_light_node(cluster: Cluster) -> None
     member, path, backed_up = re.findall(r"to (node-\d):(/\S+-(\d+))\.", backup.text)[0]
     archive.pack(lab.host(member), tarball, "-C", path, ".")
     cluster.lead("node-2")
-    traffic.stop(lab)  # a header whose data is not published yet would need an override
+    cluster.traffic.close()  # a header whose data is not published yet would need an override
     published = history.blocks(lab, first, 1, cluster.wait_until_published("node-2"))
     assert any(block.transactions for block in published[int(backed_up) + 10 :])
 

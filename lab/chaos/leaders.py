@@ -31,7 +31,7 @@ from lab.errors import LabError
 from lab.settings import CHECKOUT, Host, Settings
 from lab.shell import wait_for
 from lab.testkit import guard, history, ledger
-from lab.testkit.light_traffic import light_traffic
+from lab.testkit.clients import follow_leader
 
 OUTPUT_DIR = CHECKOUT / "build" / "leaders"
 ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
@@ -105,7 +105,7 @@ def kill_leader(
     unit = f"{lab.layout.unit}.service"
     interventions = _count_interventions(lab)
     with contextlib.ExitStack() as conditions:
-        conditions.enter_context(light_traffic(lab))
+        conditions.enter_context(follow_leader(lab))
         conditions.enter_context(delay.between_hosts(lab, round_trip_ms / 2000))
         leader = lab.host(_wait_for_stable_leader(lab))
         conditions.enter_context(slow_disk.delay_fsync(lab, kill_options.disk_s))
@@ -200,7 +200,7 @@ def print_cpu_use(lab: Settings) -> None:
     def read_ticks(host: Host, unit: str) -> int:
         return sum(int(ticks) for pid in machine.pids(host, unit) for ticks in stat_fields(f"/proc/{pid}/stat")[11:13])
 
-    with light_traffic(lab):
+    with follow_leader(lab):
         before = {(host, unit): read_ticks(host, unit) for host in lab.hosts for unit in units}
         time.sleep(_CPU_SAMPLE_S)
         ticks = {key: read_ticks(*key) - earlier for key, earlier in before.items()}

@@ -17,8 +17,8 @@ from lab.chaos.runner import ChaosRunner, repeat
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings
 from lab.testkit import guard, history, snapshot_gap
+from lab.testkit.clients import follow_leader
 from lab.testkit.ledger import Ledger
-from lab.testkit.light_traffic import light_traffic
 
 _SAVE = "gap"
 _NEW_BLOCKS = 3
@@ -34,7 +34,7 @@ class Election(NamedTuple):
 
 def save_gap(lab: Settings) -> snapshot_gap.Gap:
     """Create the gap once, because a real node takes minutes until its next snapshot."""
-    with light_traffic(lab):
+    with follow_leader(lab):
         gap = snapshot_gap.create(lab)
     for host in lab.hosts:
         machine.execute(host, ["systemctl", "disable", f"{lab.layout.unit}.service"])
@@ -46,7 +46,7 @@ def save_gap(lab: Settings) -> snapshot_gap.Gap:
 def elect(lab: Settings, gap: snapshot_gap.Gap) -> Election:
     """The third member stays down, so the chain can continue only with the member that has the gap."""
     problems, began = [], time.monotonic()
-    with light_traffic(lab):
+    with follow_leader(lab):
         snapshot_gap.elect(lab, gap)
         try:
             history.wait_for_height(lab, gap.height + _NEW_BLOCKS, [gap.member, gap.voter], timeout=120)

@@ -6,23 +6,21 @@
 from __future__ import annotations
 
 import argparse
-import contextlib
 import statistics
 import sys
-import threading
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from typing import NamedTuple
 
-from lab import chain, delay, fleet, machine, traffic
+from lab import chain, delay, fleet, machine
 from lab.chaos.runner import FINISH, ROLLBACK, RUN, ChaosRunner, repeat
 from lab.errors import LabError
-from lab.settings import CHECKOUT, Settings, from_environment
+from lab.settings import CHECKOUT, Host, Settings, from_environment
 from lab.testkit import history
+from lab.testkit.clients import Client
 from lab.testkit.ledger import Ledger
 
 OUTPUT_DIR = CHECKOUT / "build" / "trips"
-_TRANSACTION_INTERVAL_S = 0.1
 _BACKGROUND_INTERVAL_S = 5.0
 
 
@@ -64,31 +62,23 @@ def prepare(runner: ChaosRunner, block_ms: int) -> None:
         raise LabError(f"the joiners could not be prepared: {outcome.errors()}")
 
 
-@contextlib.contextmanager
-def _light_traffic(lab: Settings) -> Iterator[None]:
+def _light_traffic(lab: Settings) -> Client:
     """Send transactions to node-1: ten a second while it runs a handover, and a few in between.
 
     Every header of testapp contains its whole state, which has an entry for each height at which a key was written.
     Steady traffic would slow the nodes down within minutes, even with few keys.
     """
-    host, stopped = lab.hosts[0], threading.Event()
-    sender = traffic.Sender(host.address, lab.layout.ports["app"], host.name)
+    host, sent_at = lab.hosts[0], 0.0
     handover_unit = machine.root(host) / "etc/systemd/system" / history.handover_unit(lab)
 
-    def send() -> None:
-        sent_at = 0.0
-        while not stopped.wait(_TRANSACTION_INTERVAL_S):
-            if handover_unit.exists() or time.monotonic() - sent_at >= _BACKGROUND_INTERVAL_S:
-                sent_at = time.monotonic()
-                sender.offer(f"k={int(sent_at * 100):x}")  # the node drops a transaction that it has seen
+    def choose_host() -> Host | None:
+        nonlocal sent_at
+        if not handover_unit.exists() and time.monotonic() - sent_at < _BACKGROUND_INTERVAL_S:
+            return None
+        sent_at = time.monotonic()
+        return host
 
-    thread = threading.Thread(target=send)
-    thread.start()
-    try:
-        yield
-    finally:
-        stopped.set()
-        thread.join()
+    return Client(lab, host, 10, choose_host=choose_host)
 
 
 def _hand_over(runner: ChaosRunner, name: str, arguments: Sequence[str], problems: list[str]) -> Handover:

@@ -48,6 +48,10 @@ class Count(t.NamedTuple):
     twice: list[Sent]
     longest_s: float
 
+    @property
+    def accepted(self) -> int:
+        return self.sent - len(self.errors)
+
     def __str__(self) -> str:
         kinds = f" {dict(Counter(each.error for each in self.errors))}" if self.errors else ""
         return (
@@ -63,7 +67,8 @@ def client_port(lab: Settings) -> int:
 class Client:
     """Sends transactions to a host from outside the cluster, until its `with` block exits.
 
-    With ``tls_port`` it uses a front end. With ``runs_on`` it is a program on that host.
+    With ``tls_port`` it uses a front end. With ``runs_on`` it is a program on that host. ``choose_host`` is called
+    before each request, and returns its target, or None to leave it out.
     """
 
     def __init__(
@@ -73,6 +78,8 @@ class Client:
         rate: float = 20.0,
         address: str = "",
         *,
+        port: int | None = None,
+        choose_host: t.Callable[[], Host | None] | None = None,
         tls_port: int | None = None,
         runs_on: Host | None = None,
         keep_alive: bool = True,
@@ -82,6 +89,7 @@ class Client:
         self._prefix = "k=" if changes_state else ""
         self._lab, self._host, self._rate, self._address = lab, host, rate, address or host.address
         self._tls_port, self._runs_on, self._keep_alive = tls_port, runs_on, keep_alive
+        self._port, self._choose_host = port or client_port(lab), choose_host
         self._first_height = history.height(lab, host) or 1
         self._idle: deque[tuple[http.client.HTTPConnection, float]] = deque()
         self._unused: deque[bytes] = deque()
@@ -95,6 +103,9 @@ class Client:
         return self
 
     def __exit__(self, *_error: object) -> None:
+        self.stop()
+
+    def stop(self) -> None:
         self._stopped.set()
         self._thread.join(2 * _TIMEOUT_S)
         for connection, _opened_at in self._idle:
@@ -113,13 +124,17 @@ class Client:
             nonce = int(execution.call_rpc(self._host, "eth_getTransactionCount", sender, "pending"), 16)
             return (bytes(sign_transfer(number).raw_transaction) for number in itertools.count(nonce))
         # One key, because the state root of ev-node's test application contains every key.
-        return (f"{self._prefix}{uuid.uuid4().hex}".encode() for _number in itertools.count())
+        return (f"{self._prefix}{uuid.uuid4().hex[:12]}".encode() for _number in itertools.count())
 
     def _run(self) -> None:
         due, transactions = time.monotonic(), self._transactions()
         with ThreadPoolExecutor(int(self._rate * _TIMEOUT_S)) as pool:
             while not self._stopped.wait(max(0.0, due - time.monotonic())):
                 due += 1 / self._rate
+                if self._choose_host:
+                    if not (host := self._choose_host()):
+                        continue
+                    self.move_to(host)
                 pool.submit(self._send, self._unused.popleft() if self._unused else next(transactions))
 
     def _connection(self) -> tuple[http.client.HTTPConnection, float]:
@@ -136,7 +151,7 @@ class Client:
 
     def _new_connection(self) -> http.client.HTTPConnection:
         if not self._tls_port:
-            return http.client.HTTPConnection(self._address, client_port(self._lab), _TIMEOUT_S)
+            return http.client.HTTPConnection(self._address, self._port, _TIMEOUT_S)
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         context.check_hostname, context.verify_mode = False, ssl.CERT_NONE  # the lab's certificates are self-signed
         return http.client.HTTPSConnection(self._address, self._tls_port, timeout=_TIMEOUT_S, context=context)
@@ -176,6 +191,25 @@ class Client:
             return {each.transaction for each in self.sent if each.transaction in block}
         with contextlib.closing(chain.node(self._lab, host)) as node:
             return node.block(height).transactions
+
+
+def follow_leader(lab: Settings) -> Client:
+    """Return a client that sends ten transactions a second to the leader, which it looks up twice a second."""
+    target, looked_up_at = lab.hosts[0], 0.0
+
+    def choose_host() -> Host:
+        nonlocal target, looked_up_at
+        if time.monotonic() - looked_up_at >= 0.5:
+            target, looked_up_at = lab.host(next(iter(history.leaders(lab)), target.name)), time.monotonic()
+        return target
+
+    return Client(lab, target, 10, choose_host=choose_host)
+
+
+def send_one(lab: Settings, host: Host, transaction: bytes) -> None:
+    with contextlib.closing(http.client.HTTPConnection(host.address, client_port(lab), _TIMEOUT_S)) as connection:
+        error = _submit(connection, transaction)
+    assert error is None, error
 
 
 def _submit(connection: http.client.HTTPConnection, transaction: bytes) -> str | None:

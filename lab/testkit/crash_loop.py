@@ -7,17 +7,13 @@ from __future__ import annotations
 
 import time
 
-from lab import machine, traffic
+from lab import machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import ledger, power
+from lab.testkit.clients import send_one
 
 _TABLE = "evnode_lab_large"
-
-
-def _send(lab: Settings, host: Host, tx: str) -> None:
-    attempt = traffic.Sender(host.address, lab.layout.ports["app"], host.name, timeout=30).offer(tx)
-    assert attempt.outcome == "accepted", attempt
 
 
 def break_leader(lab: Settings) -> Host:
@@ -32,7 +28,7 @@ def break_leader(lab: Settings) -> Host:
     rule = f"tcp dport {lab.layout.ports['raft']} meta length > 1400 drop"
     chain = f"chain out {{ type filter hook output priority 0; {rule}; }}"
     machine.execute(leader, ["nft", "--file", "-"], stdin=f"table inet {_TABLE} {{ {chain}; }}")
-    _send(lab, leader, f"large={'x' * 3000}")
+    send_one(lab, leader, b"large=" + b"x" * 3000)
     height, since = 0, time.monotonic()
 
     def replicated() -> str | None:
@@ -45,7 +41,7 @@ def break_leader(lab: Settings) -> Host:
     wait_for("a block that only the leader has", replicated, timeout=120)
     machine.execute(leader, ["systemctl", "kill", "--signal=SIGKILL", unit], check=False)
     machine.execute(leader, ["systemctl", "stop", unit])
-    _send(lab, power.wait_for_leader(lab, others), "small=1")
+    send_one(lab, power.wait_for_leader(lab, others), b"small=1")
     power.wait_for_leader(lab, others)
     # Only now, because the kernel would still deliver the block.
     machine.execute(leader, ["nft", "delete", "table", "inet", _TABLE])

@@ -1,26 +1,21 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Send traffic to the chain through HAProxy, with the configuration that the collection ships."""
+"""Run a load balancer in front of the members, with the configuration that the collection ships."""
 
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import re
-import threading
-import uuid
 from collections.abc import Iterator
-from dataclasses import asdict
 from pathlib import Path
 
-from lab import processes, traffic
+from lab import processes
 from lab.settings import Settings
 from lab.shell import wait_for
 
 PORT = 19090
-_RATE = 10.0
 
 
 def configuration(lab: Settings, example: str, port: int) -> str:
@@ -53,26 +48,3 @@ def run_haproxy(lab: Settings, directory: Path, port: int) -> Iterator[tuple[str
         yield lab.gateway, PORT
     finally:
         processes.terminate(record, soft=5)
-
-
-@contextlib.contextmanager
-def send_traffic(lab: Settings, directory: Path) -> Iterator[None]:
-    """Send transactions through HAProxy in this context. `traffic.check` reports whether they were included."""
-    stopped = threading.Event()
-
-    def send() -> None:
-        sender = traffic.Sender(lab.gateway, PORT, "haproxy")
-        with traffic.log_path(lab).open("a", encoding="utf-8") as attempts:
-            for tx in traffic.transactions(f"b{uuid.uuid4().hex[:8]}"):
-                if stopped.wait(1 / _RATE):
-                    return
-                attempts.write(json.dumps(asdict(sender.offer(tx))) + "\n")
-
-    with run_haproxy(lab, directory, lab.layout.ports["app"]):
-        thread = threading.Thread(target=send, daemon=True)
-        thread.start()
-        try:
-            yield
-        finally:
-            stopped.set()
-            thread.join(timeout=10)

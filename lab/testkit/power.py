@@ -6,19 +6,16 @@
 from __future__ import annotations
 
 import contextlib
-import itertools
-import threading
 import time
-import uuid
-from collections.abc import Iterator
 from typing import NamedTuple
 
-from lab import chain, execution, fleet, machine, traffic
+from lab import chain, execution, fleet, machine
 from lab.errors import LabError
 from lab.execution.traffic import Sender
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import history
+from lab.testkit.clients import Client
 from lab.testkit.ledger import Ledger
 
 DA_PAUSE_S = 6.0
@@ -66,28 +63,6 @@ def wait_for_following_joiner(lab: Settings) -> Host:
     return next(host for host in lab.hosts[1:] if host != leader)
 
 
-@contextlib.contextmanager
-def _traffic(lab: Settings, leader: Host) -> Iterator[None]:
-    if execution.is_enabled():
-        with Sender(leader):
-            yield
-        return
-    stopped, sender = threading.Event(), traffic.Sender(leader.address, lab.layout.ports["app"], leader.name)
-
-    def send() -> None:
-        for tx in itertools.takewhile(lambda _tx: not stopped.is_set(), traffic.transactions(uuid.uuid4().hex[:4])):
-            sender.offer(tx)
-            stopped.wait(1 / _TRANSACTIONS_PER_S)
-
-    thread = threading.Thread(target=send, daemon=True)
-    thread.start()
-    try:
-        yield
-    finally:
-        stopped.set()
-        thread.join(timeout=30)
-
-
 def cut_all(lab: Settings, ledger: Ledger, extra_s: float = 0.0) -> int:
     """Cut the power of all members under traffic, and return the newest block that one of them has served.
 
@@ -97,7 +72,8 @@ def cut_all(lab: Settings, ledger: Ledger, extra_s: float = 0.0) -> int:
     served = history.height(lab, leader) or 0
     for host in lab.hosts:
         machine.execute(host, ["sync", "--file-system", "/"])
-    with chain.da_paused(lab), _traffic(lab, leader):
+    traffic = Sender(leader) if execution.is_enabled() else Client(lab, leader, _TRANSACTIONS_PER_S)
+    with chain.da_paused(lab), traffic:
         end = time.monotonic() + DA_PAUSE_S + extra_s
         while time.monotonic() < end:
             time.sleep(0.02)

@@ -18,10 +18,11 @@ import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan.plan import shorten
-from lab import fleet, machine, traffic
+from lab import fleet, machine
 from lab.settings import Host, Settings
 from lab.testkit import history
 from lab.testkit.awx import Workflow
+from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, ansible_binary
 from lab.testkit.tarball import build_tarball, install_tarball
 
@@ -57,12 +58,16 @@ def workflow(lab: Settings, directory: Path) -> Workflow:
 
 
 @pytest.fixture(scope="module")
-def migration(lab: Settings, workflow: Workflow) -> int:
+def client(lab: Settings) -> Client:
+    return Client(lab, lab.hosts[0], RATE)
+
+
+@pytest.fixture(scope="module")
+def migration(lab: Settings, workflow: Workflow, client: Client) -> int:
     """Run the approved plan, and return the height at which the traffic started."""
-    traffic.start(lab, "node-1", RATE)
     first = history.height(lab, lab.hosts[0]) or 0
-    code, output = workflow.job("migrate")
-    traffic.stop(lab)
+    with client:
+        code, output = workflow.job("migrate")
     assert code == 0, output
     assert "TASK [" not in output, output
     return first
@@ -125,16 +130,12 @@ def test_no_downtime_before_the_cutover(lab: Settings, migration: int, note: Cal
     note(f"block {n} to {n + 1}: {downtime:.3f} s; longest before: {max(before):.3f} s")
 
 
-def test_no_accepted_transaction_is_lost(lab: Settings, migration: int, note: Callable[[str], None]) -> None:
-    sent = traffic.check(lab, "node-1")
-    assert sent.accepted > 100
-    assert sent.missing == []
-    assert sent.duplicate == []
-    # Otherwise the client port was never closed, or never reopened.
-    assert sent.refused > 0
-    log = traffic.read(traffic.log_path(lab))
-    assert log[-1].outcome == "accepted"
-    note(f"transactions: {sent.accepted} accepted, all in the chain once; {sent.refused} refused")
+def test_no_accepted_transaction_is_lost(client: Client, migration: int, note: Callable[[str], None]) -> None:
+    count = client.count()
+    assert count.accepted > 100 and (count.lost, count.twice) == ([], [])
+    assert count.errors, "the client port was never closed"
+    assert max(client.sent, key=lambda sent: sent.at).error is None, "the client port was not reopened"
+    note(f"transactions: {count}")
 
 
 def test_units_start_at_boot(lab: Settings, migration: int, hosts: dict[str, Any]) -> None:

@@ -17,11 +17,12 @@ from typing import Any
 import pytest
 import yaml
 
-from lab import chain, fleet, machine, traffic
+from lab import chain, fleet, machine
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import fence, history, leaks, power
+from lab.testkit.clients import Client
 from lab.testkit.disk import Baseline
 from lab.testkit.playbook import Controller, Outcome
 
@@ -63,7 +64,12 @@ class Rollback:
 
 
 @pytest.fixture(scope="module")
-def traffic_start(lab: Settings) -> Iterator[int]:
+def client(lab: Settings) -> Client:
+    return Client(lab, lab.hosts[0], RATE)
+
+
+@pytest.fixture(scope="module")
+def traffic_start(lab: Settings, client: Client) -> Iterator[int]:
     """Start sending transactions to node-1, and yield the height at which that began."""
     host = lab.hosts[0]
     config = machine.root(host) / lab.layout.home.lstrip("/") / "config" / "evnode.yaml"
@@ -72,9 +78,8 @@ def traffic_start(lab: Settings) -> Iterator[int]:
     before = history.height(lab, host) or 0
     machine.execute(host, ["systemctl", "restart", f"{lab.layout.unit}.service"])
     height = chain.wait_for_blocks(lab, host, above=before + 1)
-    traffic.start(lab, host.name, RATE)
-    yield height
-    traffic.stop(lab)
+    with client:
+        yield height
 
 
 @pytest.fixture(scope="module")
@@ -214,21 +219,20 @@ def test_operator_settings_are_kept(lab: Settings, migration: Migration) -> None
         assert len(merged["p2p"]["peers"].split(",")) == len(lab.hosts) - 1
 
 
-def test_every_transaction_is_included_once(lab: Settings, migration: Migration, note: Callable[[str], None]) -> None:
-    traffic.stop(lab)
-    sent = traffic.check(lab, "node-1")
+def test_every_transaction_is_included_once(
+    lab: Settings, client: Client, migration: Migration, note: Callable[[str], None]
+) -> None:
+    client.stop()
+    count = client.count()
     first_block = history.blocks(lab, lab.hosts[0], migration.n + 1, migration.n + 1)[0].time_ns / 1e9
-    assert sent.accepted > 100
-    assert sent.duplicate == []
+    assert count.accepted > 100
+    assert count.twice == []
     # A limit of ev-node: transactions that it has accepted but not yet fetched from its application are lost at a stop.
     scrape_interval, block_time = 1.0, 1.0
     earliest = migration.frozen_at - scrape_interval - 2 * block_time
-    stray = [attempt for attempt in sent.missing if not earliest <= attempt.at <= first_block]
+    stray = [sent for sent in count.lost if sent.at + sent.seconds < earliest or sent.at > first_block]
     assert stray == []
-    note(
-        f"transactions: {sent.accepted} accepted, {sent.once} in the chain once, {len(sent.missing)} accepted "
-        f"in the last moments before the stop and lost, {sent.refused} refused, {sent.unknown} without an answer"
-    )
+    note(f"transactions: {count}")
 
 
 @pytest.mark.extended

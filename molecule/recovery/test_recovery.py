@@ -8,7 +8,6 @@ The collection is installed from its tarball. The tests build on each other. nod
 
 from __future__ import annotations
 
-import contextlib
 import dataclasses
 import os
 import re
@@ -20,12 +19,13 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import execution, fleet, machine, traffic
+from lab import execution, fleet, machine
 from lab.execution.traffic import Sender
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import archive, guard, halt, history, leaks, power
+from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.recovery import (
     Recovery,
@@ -326,9 +326,7 @@ def test_a_backup_is_written_while_the_chain_continues(
 ) -> None:
     lab, leader = recovery.lab, power.wait_for_leader(recovery.lab)
     begin = history.height(lab, leader) or 0
-    if EXTENDED and not EXECUTION:
-        traffic.start(lab, leader.name, 20)
-    with Sender(leader) if EXECUTION else contextlib.nullcontext():
+    with Sender(leader) if EXECUTION else Client(lab, leader, 5):
         outcome = run_playbook(controller, "backup")
     assert "does NOT contain the signing key" in outcome.text
     if EXTENDED:  # CI's machine may stall the only running follower for longer than the leader's lease
@@ -337,9 +335,8 @@ def test_a_backup_is_written_while_the_chain_continues(
     recovery.settings["evnode_restore_sha256"] = re.findall(r"evnode_restore_sha256=(\w+)", outcome.text)[0]
     # The full node gets blocks that the backup lacks.
     wanted = download_backup(lab, outcome, directory / "backup.tar") + (100 if EXTENDED else 10)
-    with Sender(leader) if EXECUTION else contextlib.nullcontext():
+    with Sender(leader) if EXECUTION else Client(lab, leader, 5):
         history.wait_for_height(lab, wanted, [recovery.witness], timeout=600)
-    traffic.stop(lab)
     assert find_problems(lab) == []
 
 

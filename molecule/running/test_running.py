@@ -16,9 +16,10 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import chain, fleet, machine, network, traffic
+from lab import chain, fleet, machine, network
 from lab.settings import Host, Settings
 from lab.testkit import alerts, drift, haproxy, history, power
+from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
@@ -80,11 +81,14 @@ def test_rolling_upgrade(
     assert f", {last} one at a time, with the binary" in check_run.text, check_run.tail()
     low, high = map(float, re.findall(r"Expected downtime: ([\d.]+) to ([\d.]+) s", check_run.text)[0])
     begin = history.height(lab, lab.hosts[0]) or 0
-    with haproxy.send_traffic(lab, directory):
+    with (
+        haproxy.run_haproxy(lab, directory, lab.layout.ports["app"]) as (address, port),
+        Client(lab, lab.hosts[1], 10, address, port=port) as client,
+    ):
         outcome = controller.run("upgrade", "--tags", "restart", "-e", f"evnode_program={binary}")
     assert outcome.code == 0, outcome.errors()
-    sent = traffic.check(lab, lab.hosts[1].name)
-    assert sent.accepted > 100 and (sent.missing, sent.duplicate) == ([], [])
+    count = client.count()
+    assert count.accepted > 100 and (count.lost, count.twice) == ([], [])
     assert binaries(lab) == [hashlib.sha256(binary.read_bytes()).hexdigest()] * len(lab.hosts)
     assert history.cluster_problems(lab, *last_block) == []
     downtime = history.max_block_gap_s(lab, lab.hosts[1], begin)

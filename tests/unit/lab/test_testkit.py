@@ -10,9 +10,9 @@ import os
 
 import pytest
 
+from lab.settings import from_environment
 from lab.shell import cache_until_resized
-from lab.testkit import disk, history, leaks, playbook
-from lab.traffic import Attempt, evaluate
+from lab.testkit import clients, disk, history, leaks, playbook
 
 SECRET = b"correct horse battery"
 
@@ -111,10 +111,14 @@ def test_empty_logs_do_not_prove_absence_of_double_signing():
     assert "would not be seen" in history.find_duplicate_heights({"a": [], "b": []})[0]
 
 
-def test_every_accepted_transaction_is_counted_once_missing_or_duplicate():
-    outcomes = {"a=1": "accepted", "b=1": "accepted", "c=1": "accepted", "d=1": "refused", "e=1": "unknown"}
-    attempts = [Attempt(tx, 1.0, "node-1", outcome) for tx, outcome in outcomes.items()]
-    report = evaluate(attempts, [(1, [b"a=1"]), (2, [b"b=1", b"x=9"]), (3, [b"b=1", b"e=1"])])
-    assert (report.accepted, report.once, report.refused, report.unknown) == (3, 1, 1, 1)
-    assert [attempt.tx for attempt in report.missing] == ["c=1"]
-    assert [attempt.tx for attempt in report.duplicate] == ["b=1"]
+def test_an_accepted_transaction_is_counted_if_it_is_lost_or_included_twice(tmp_path, monkeypatch):
+    monkeypatch.setattr(history, "height", lambda _lab, _host: 1)
+    monkeypatch.setattr(clients.chain, "wait_for_blocks", lambda _lab, _host, above: 3)
+    monkeypatch.setattr(clients, "_SETTLE_S", -1)
+    lab, blocks = from_environment({}, tmp_path), {2: [b"once", b"twice"], 3: [b"twice", b"foreign"]}
+    client = clients.Client(lab, lab.hosts[0])
+    monkeypatch.setattr(client, "_read_block", lambda _host, height: blocks[height])
+    errors = {b"once": None, b"twice": None, b"lost": None, b"refused": "status 503"}
+    client.sent = _once, twice, lost, refused = [clients.Sent(tx, 0, 0, 0, error) for tx, error in errors.items()]
+    count = client.count()
+    assert (count.accepted, count.twice, count.lost, count.errors) == (3, [twice], [lost], [refused])
