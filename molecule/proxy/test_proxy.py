@@ -186,6 +186,9 @@ def test_new_watch_port(lab, run_unnoticed):
 def test_drill(controller):
     outcome = controller.run("drill", "--tags", "drill", "-e", "evnode_drill_budget=60")
     assert outcome.code == 0 and outcome.text.count("Check that clients reach the new leader") == 4, outcome.errors()
+    faults = controller.report()["drill"]
+    assert [fault["kind"] for fault in faults] == ["stopped", "killed", "frozen", "cut off"]
+    assert all(fault["led"] != fault["leads"] for fault in faults), faults
 
 
 def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):

@@ -139,6 +139,7 @@ def test_a_member_is_swapped_for_another_host(lab: Settings, first_blocks: list[
     assert history.receipt(lab, added)["n"] > first_blocks[-1].height
     assert history.blocks(lab, added, 1, len(first_blocks)) == first_blocks
     assert history.mode(lab, removed) != "raft"
+    assert "evnode_raft" not in shell(removed, "nft list tables")
     assert history.find_double_signing(lab) == []
     machine.power_cut(removed)
 
@@ -296,6 +297,7 @@ def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controll
     lost, cutover = power.wait_for_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
     fleet.replace(cluster, lost)
     run_playbook(controller, "migrate", "-e", f"evnode_wiped={lost.name}")
+    assert controller.report()["missing_protections"] == []
     assert history.receipt(cluster, cluster.hosts[0])["n"] == cutover["n"]
     assert find_problems(cluster) == []
 
