@@ -32,16 +32,15 @@ from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
 # These need the client that `make geth` builds.
-_EVM = ("adopt", "evm", "images", "large_data", "peering")
+_EVM = ("adopt", "evm", "large_data")
 # What CI runs. The others have to be named, or need --extended.
 REGULAR = ("gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
 # The variables that change what a scenario tests.
 _VARIABLES = ("EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION")
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
-    "hosts", "ports", "running", "settings", "chaos", "evm", "setups", "adopt", "images", "released", "recovery",
-    "proxy", "power", "older_debian", "copy", "servers", "migrate", "peering", "gates", "default",
-    "addresses", "alternative", "account", "adopted", "refusals", "history", "script", "backup",
+    "recovery", "large_data", "adopt", "running", "evm", "chaos", "ports", "proxy", "released", "migrate", "settings",
+    "setups", "copy", "servers", "power", "gates", "history", "default", "alternative", "account", "refusals",
 )  # fmt: skip
 
 
