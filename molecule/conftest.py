@@ -7,6 +7,7 @@ A scenario's module may set `LAYOUT` (the name of a lab layout), `HOSTS` (the nu
 (the hosts' release), `PACKAGES` (additional Debian packages), `VOLATILE` (False for a real fsync), `DISK` (`loop` for
 real power losses), `EXECUTION` (an execution client), `NODE_SETTINGS` (the sequencer's evnode.yaml), `SETTINGS`
 (inventory variables for the members' group) and `ANSIBLE` (another virtual environment whose ansible-core is used).
+With `BYTECODE = False`, the hosts compile Ansible's modules at every call, as they do in production.
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ from lab.settings import CHECKOUT, MAX_HOSTS, Settings, from_environment
 from lab.testkit.playbook import Controller, ansible_binary
 
 _NOTES: list[str] = []
+_BYTECODE = os.environ.get("LAB_BYTECODE")
 _DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
 
 
@@ -40,7 +42,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     os.environ["LAB_DEBIAN"] = getattr(request, "param", None) or getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
-    os.environ["LAB_BYTECODE"] = "1" if getattr(request.module, "BYTECODE", False) else ""
+    os.environ["LAB_BYTECODE"] = _BYTECODE or ("1" if getattr(request.module, "BYTECODE", True) else "")
     os.environ["LAB_DISK"] = getattr(request.module, "DISK", "")
     settings = from_environment()
     with fleet.exclusive(settings):

@@ -19,7 +19,6 @@ from lab.testkit.disk import runtime_state
 from lab.testkit.playbook import Controller, Outcome, PlaybookRun
 
 HOSTS = 3
-BYTECODE = True
 REST = "cutover,verify,finalize"
 # A cutover waits for whatever this scenario has taken down. The default timeout suits hosts that are merely slow.
 CUTOVER = ("--tags", "cutover", "-e", "evnode_health_timeout=20")

@@ -27,6 +27,7 @@ from lab.testkit.disk import Baseline
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
+BYTECODE = False  # one scenario of CI loads the modules as a real host does
 # One scenario pays for every fsync, as a production host does.
 VOLATILE = False
 # ev-node's test application writes its whole state into every block, so a higher rate creates gigabytes of data.

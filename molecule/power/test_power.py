@@ -18,7 +18,6 @@ from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
-BYTECODE = True
 DISK = "loop"
 
 

@@ -19,7 +19,6 @@ from lab.testkit import front_ends, history, partial_faults, power, stalled_lead
 from lab.testkit.clients import Client, cut_power, without_first_reset
 
 HOSTS = 3
-BYTECODE = True
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 PACKAGES = front_ends.PACKAGES if EXTENDED else "haproxy"
 NGINX_PORTS = (front_ends.HOST_PORT, front_ends.CONTAINER_PORT) if EXTENDED else ()

@@ -37,7 +37,6 @@ from lab.testkit.recovery import (
 )
 from lab.testkit.tarball import build_tarball, install_tarball
 
-BYTECODE = True
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
 VOLATILE = not EXTENDED  # without a real fsync, the checkpoint copies every file

@@ -27,7 +27,6 @@ from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
-BYTECODE = True
 PACKAGES = "haproxy"
 # Releases before data format 5 cannot migrate a host with systemd 255 or later.
 OLDER_IMAGE = Spec("12")

@@ -26,7 +26,6 @@ from lab.shell import wait_for
 from lab.testkit import alerts, history, power
 
 HOSTS = 3
-BYTECODE = True
 SETTINGS = {"evnode_self_repair": True}
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 OLDEST_DA_HEIGHT = 50
