@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import typing as t
 
-from .._system import systemd
 from .._system.daemon import VERSION_STATUS
 from .._system.errors import printable
 from .._system.service_names import DAEMONS, service_unit
+from .._system.unit_properties import show_each
 
 if t.TYPE_CHECKING:
     from .._system.process import Runner
@@ -19,7 +19,7 @@ if t.TYPE_CHECKING:
 
 def read_service_versions(unit: str, run: Runner) -> dict[str, str]:
     """Return the version of each active service by its kind. Those of earlier releases report none: ``unknown``."""
-    states = systemd.show_each([service_unit(kind, unit) for kind in DAEMONS], ["ActiveState", "StatusText"], run=run)
+    states = show_each([service_unit(kind, unit) for kind in DAEMONS], ["ActiveState", "StatusText"], run=run)
     return {
         kind: printable(state.get("StatusText", "").partition(VERSION_STATUS)[2]) or "unknown"
         for kind, state in zip(DAEMONS, states)

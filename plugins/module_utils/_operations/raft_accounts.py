@@ -28,12 +28,13 @@ from .._system.process import run as _run
 from .._system.service_names import GUARD, WATCH, service_unit, watch_user
 from .._system.trust import user_name
 from .._system.trusted_path import TrustedPath, join, parent
+from .._system.unit_properties import show_each
 
 if t.TYPE_CHECKING:
     from collections.abc import Sequence
 
     from .._system.process import Runner
-    from .raft_firewall import Peer, RaftPort, Rules
+    from .raft_port import Peer, RaftPort, Rules
 
 _UNDO_DELAY_S = 90
 _QUERY_TIMEOUT_S = 3.0
@@ -52,7 +53,7 @@ _RESTORE_SCRIPT = (
 def find_allowed_uids(unit: str, *, run: Runner = _run) -> list[int]:
     """Return root's UID, and those with which the units run now or will start. Raise HaError if one is not fixed."""
     uids, services = {0}, _services(unit)
-    for service, state in zip(services, systemd.show_each(services, ["User", "UID", "DynamicUser"], run=run)):
+    for service, state in zip(services, show_each(services, ["User", "UID", "DynamicUser"], run=run)):
         try:
             own = {user_entry(state.get("User") or "0").pw_uid}
         except KeyError:

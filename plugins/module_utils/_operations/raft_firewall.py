@@ -17,21 +17,22 @@ import socket
 import sys
 import typing as t
 
-from .._facts.protections import nft_problem, raft_rules_path, raft_table
+from .._facts.protections import nft_problem
 from .._member.mode import current, link_path
 from .._node.raft_probe import RaftProbeError, query_member
 from .._system import files as _files
 from .._system import systemd, unit_writer
 from .._system.errors import HaError
-from .._system.host_port import host_of, join_address, port_number
+from .._system.host_port import join_address
 from .._system.nftables import address_sets, delete_table, delete_table_command, load_rules, replace_table_script
-from .._system.paths import CONFIG_DIR, MARK, UNITS, connection_test_unit
+from .._system.paths import MARK, connection_test_unit
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, PROC, tcp_sockets
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command, Units
 from .._system.wait import SYSTEM_CLOCK, wait_until
 from . import raft_accounts
+from .raft_port import Peer, RaftPort, Rules
 
 if t.TYPE_CHECKING:
     from collections.abc import Iterable, Sequence
@@ -66,71 +67,6 @@ while True:
     for link in links:
         link.close()
 """
-
-
-class RaftPort(t.NamedTuple):
-    """The files and units of the firewall for the Raft port of one member."""
-
-    unit: str
-    config_dir: TrustedPath = CONFIG_DIR
-    unit_dir: TrustedPath = UNITS
-
-    @property
-    def table(self) -> str:
-        return raft_table(self.unit)
-
-    @property
-    def name(self) -> str:
-        """The name of the service and of the timer, without a suffix."""
-        return f"evnode-raft-port-{self.unit}"
-
-    @property
-    def timer(self) -> str:
-        return f"{self.name}.timer"
-
-    @property
-    def rules_path(self) -> TrustedPath:
-        return raft_rules_path(self.unit, self.config_dir)
-
-    @property
-    def paths(self) -> list[TrustedPath]:
-        return [join(self.unit_dir, f"{self.name}{kind}") for kind in (".timer", ".service")] + [self.rules_path]
-
-
-class Peer(t.NamedTuple):
-    """Another member: its name, ``host:port`` of its Raft transport, and the addresses that it may connect from.
-
-    ``sources`` begins with its current source address, and is empty if that is unknown. The kernel chooses among the
-    addresses of an interface, and may choose another one after a reboot.
-    """
-
-    name: str
-    raft_address: str
-    sources: tuple[str, ...] = ()
-
-    @property
-    def host(self) -> str:
-        return host_of(self.raft_address)
-
-    @property
-    def port(self) -> int:
-        return port_number(self.raft_address)
-
-    @property
-    def accepted(self) -> set[str]:
-        return {self.host, *self.sources}
-
-
-class Rules(t.NamedTuple):
-    """The hosts that may connect to a port: the other members, and the addresses of future members."""
-
-    port: int
-    members: Sequence[Peer]
-    joining: Sequence[str] = ()
-
-    @property
-    def accepted(self) -> list[str]:
-        return sorted({address for peer in self.members for address in peer.accepted} | set(self.joining))
 
 
 class CloseResult(t.NamedTuple):

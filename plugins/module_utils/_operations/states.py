@@ -26,7 +26,7 @@ from .._types.mode import Mode
 if t.TYPE_CHECKING:
     from .._member.member import Member
     from .._system.as_account import Account
-    from .raft_firewall import RaftPort
+    from .raft_port import RaftPort
 
 
 class StateResult(t.NamedTuple):
@@ -406,7 +406,7 @@ def open_raft_port(member: Member, check: bool) -> StateResult:
 
 
 def _raft_port_of(member: Member) -> RaftPort:
-    from .raft_firewall import RaftPort
+    from .raft_port import RaftPort
 
     return RaftPort(member.unit, member.config_dir, member.unit_dir)
 

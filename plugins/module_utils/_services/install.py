@@ -16,6 +16,7 @@ from .._system.paths import LIBRARY_DIR, MARK
 from .._system.process import run as _run
 from .._system.service_names import service_name
 from .._system.trusted_path import TrustedPath, join, with_suffix
+from .._system.unit_properties import show_each
 
 if t.TYPE_CHECKING:
     from collections.abc import Sequence
@@ -106,7 +107,7 @@ def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner =
     A service keeps running until its files are complete. It is restarted and never stopped, because a stop would delete
     its runtime directory.
     """
-    states = systemd.show_each([spec.service.name for spec in specs], ["ActiveState", "UnitFileState"], run=run)
+    states = show_each([spec.service.name for spec in specs], ["ActiveState", "UnitFileState"], run=run)
     writes: dict[TrustedPath, bytes] = {}
     pending: dict[TrustedPath, bytes] = {}
     changes, running, to_enable, to_restart = [], [], [], []

@@ -17,7 +17,7 @@ from collections.abc import Mapping
 from .as_account import NOBODY, Account, account, group_ids
 from .process import Runner
 from .process import run as _run
-from .systemd import BOOTED, show
+from .unit_properties import BOOTED, show
 
 
 def service_account(node: Mapping[str, t.Any], *, may_be_missing: bool = False, run: Runner = _run) -> Account:

@@ -18,42 +18,13 @@ from .errors import HaError, printable
 from .masking import mask_log_line
 from .process import Runner
 from .process import run as _run
+from .unit_properties import UnitError, show
 from .unit_writer import transient_command, transient_properties
 
 # systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5
 STOPPED_STATES = ("inactive", "failed")
 STARTED = "ExecMainStartTimestampMonotonic"
-BOOTED = "/run/systemd/system"
-"""Exists only if systemd is the init system (sd_booted(3))."""
-
-
-class UnitError(HaError):
-    """A systemd command failed, or a unit is in an unexpected state."""
-
-
-def show(unit: str, properties: Sequence[str], *, run: Runner = _run) -> dict[str, str]:
-    """Return the named properties of a unit. Those that systemd does not know are omitted.
-
-    The values of repeatable properties (``ExecStart``, ``EnvironmentFiles``) are joined with newlines.
-    """
-    (values,) = show_each([unit], properties, run=run)
-    return values
-
-
-def show_each(units: Sequence[str], properties: Sequence[str], *, run: Runner = _run) -> list[dict[str, str]]:
-    """Like ``show``, for several units. The results are in the order of ``units``."""
-    result = run(["systemctl", "show", "--no-pager", f"--property={','.join(properties)}", "--", *units])
-    if result.rc != 0:
-        raise UnitError(f"systemctl show {', '.join(units)} failed: {result.stderr.strip() or result.stdout.strip()}")
-    results: list[dict[str, str]] = [{}]
-    for line in result.stdout.splitlines():
-        name, equals, value = line.partition("=")
-        if equals:
-            results[-1][name] = f"{results[-1][name]}\n{value}" if name in results[-1] else value
-        elif not line and len(results) < len(units):
-            results.append({})
-    return results + [{} for _unit in units[len(results) :]]
 
 
 def all_properties(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
@@ -136,7 +107,7 @@ def unit_log(unit: str, *, lines: int = 50, run: Runner = _run) -> list[str]:
 
 
 def _mask_lines(unit: str, lines: Sequence[str], run: Runner) -> list[str]:
-    from .unit_secrets import read_unit_secrets  # it imports this module
+    from .unit_secrets import read_unit_secrets  # rarely needed, and a host compiles each import at every call
 
     secrets = read_unit_secrets(unit, run) if lines else []
     return [mask_log_line(line, secrets) for line in lines]

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 
 from . import systemd
 from .as_user import Outcome, UserRunner
+from .unit_properties import BOOTED
 from .unit_writer import join_arguments
 
 if t.TYPE_CHECKING:
@@ -54,7 +55,7 @@ def runner_for(unit: str) -> UserRunner:
 
 
 def is_loaded(unit: str) -> bool:
-    return os.path.isdir(systemd.BOOTED) and systemd.show(f"{unit}.service", ["LoadState"]).get("LoadState") == "loaded"
+    return os.path.isdir(BOOTED) and systemd.show(f"{unit}.service", ["LoadState"]).get("LoadState") == "loaded"
 
 
 def _sandbox_settings(properties: Mapping[str, t.Any], home: str) -> dict[str, str]:

@@ -16,7 +16,7 @@ from .files import read_bytes
 from .masking import is_secret
 from .process import Runner
 from .service_account import with_groups
-from .systemd import show
+from .unit_properties import show
 
 _PROPERTIES = ("Environment", "EnvironmentFiles", "ExecStart", "User", "Group", "SupplementaryGroups")
 _FILE = re.compile(r"^(/.*) \(ignore_errors=\w+\)$", re.MULTILINE)

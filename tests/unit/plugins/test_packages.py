@@ -43,9 +43,7 @@ def test_a_package_imports_only_from_those_below_it(tree: str, package: str) -> 
         assert imported_packages(path) <= below, path.name
 
 
-@pytest.mark.parametrize(
-    "package", [*(f"plugin_utils/{name}" for name in FROM_TOP["plugin_utils"]), "module_utils/_types"]
-)
+@pytest.mark.parametrize("package", [f"{tree}/{name}" for tree in FROM_TOP for name in FROM_TOP[tree]])
 def test_the_files_of_a_package_have_no_import_cycle(package: str) -> None:
     imports = {
         path.stem: {
@@ -56,4 +54,7 @@ def test_the_files_of_a_package_have_no_import_cycle(package: str) -> None:
         }
         for path in (ROOT / "plugins" / package).glob("*.py")
     }
+    if package == "module_utils/_system":
+        for name in ("trust", "trusted_path"):
+            imports[name].remove("as_account")  # only the type Account, for the type checker
     assert set(graphlib.TopologicalSorter(imports).static_order()) == set(imports)

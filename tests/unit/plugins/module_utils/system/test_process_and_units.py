@@ -15,6 +15,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_user, process, systemd
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import stat_fields
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_properties import show_each
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.wait import wait_until
 from tests.unit.plugins.conftest import USER
 
@@ -104,10 +105,10 @@ def test_show_joins_repeated_properties(commands):
 
 def test_several_units_are_shown_at_once(commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\n\n\nActiveState=failed\n")
-    each = systemd.show_each(["x.service", "unknown.service", "y.service"], ["ActiveState"], run=commands)
+    each = show_each(["x.service", "unknown.service", "y.service"], ["ActiveState"], run=commands)
     assert each == [{"ActiveState": "active"}, {}, {"ActiveState": "failed"}]
     commands.answer(["systemctl", "show"], "")
-    assert systemd.show_each(["x.service", "y.service"], ["ActiveState"], run=commands) == [{}, {}]
+    assert show_each(["x.service", "y.service"], ["ActiveState"], run=commands) == [{}, {}]
 
 
 def test_a_failed_command_reports_systemds_error(commands):
