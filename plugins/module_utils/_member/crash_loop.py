@@ -37,6 +37,34 @@ _RECORD = "crashes"
 """In the guard's directory: the count, and the Unix time of the node's last start."""
 _RESTART_MESSAGE_ID = "5eb03494b6584870a536b337290809b3"  # systemd's "Scheduled restart job"
 
+_DELAY_CASES = "".join(f"{count}) delay={delay} ;; " for count, delay in enumerate(DELAYS_S[:-1], MIN_CRASHES))
+_DELAY_SCRIPT = (
+    "export PATH=/usr/bin:/bin; "
+    "unit=$1 record=$2 leader_mark=$3 mode_link=$4; "
+    'test -w "${record%/*}" || exit 0; '
+    'test "$(readlink "$mode_link")" = raft || exit 0; '
+    "now=$(date +%s) delay=0; "
+    'read -r count started 2>/dev/null <"$record"; '
+    # The shell exits on arithmetic with anything but a number, and reads a leading zero as octal.
+    'for number in "$count" "$started"; do '
+    'case $number in ""|*[!0-9]*|0?*) count=0 started=0 ;; esac; '
+    "done; "
+    f"if test $((now - started)) -ge {_RESET_AFTER_S} || "
+    'test "$(systemctl show --property=NRestarts --value -- "$unit")" = 0; then '
+    "count=0; "
+    # The guard marks a process that was the leader. Its exit after a lost leadership is no crash.
+    'elif ! test -e "$leader_mark"; then '
+    "count=$((count + 1)); "
+    f'test "$count" -lt {MIN_CRASHES} || case $count in {_DELAY_CASES}*) delay={DELAYS_S[-1]} ;; esac; '
+    "fi; "
+    'rm -f "$leader_mark"; '
+    'echo "$count $((now + delay))" >"$record"; '
+    'test "$delay" = 0 && exit 0; '
+    'echo "The node has crashed $count times in a row, and starts in $delay s."; '
+    'sleep "$delay"; '
+    "exit 0"
+)
+
 
 def delay_command(unit: str, mode_link: str) -> list[str]:
     """Return the command that counts a member's crashes and delays its start. It runs as the service account.
@@ -44,24 +72,9 @@ def delay_command(unit: str, mode_link: str) -> list[str]:
     It does nothing outside a cluster or without a guard, and never fails. A start by an operator or a run resets
     systemd's count of restarts, and with it this one.
     """
-    # $1: the unit. $2: the record. $3: the guard's mark that the last process was the leader. $4: the mode link.
-    steps = "".join(f"{count}) delay={delay} ;; " for count, delay in enumerate(DELAYS_S[:-1], MIN_CRASHES))
-    script = (
-        "export PATH=/usr/bin:/bin; "
-        'test -w "${2%/*}" && test "$(readlink "$4")" = raft || exit 0; '
-        'now=$(date +%s) delay=0; read -r count started 2>/dev/null <"$2"; '
-        "case $count:$started in :*|*:|*[!0-9:]*|0[0-9]*|*:0*|*:*:*) count=0 started=0 ;; esac; "
-        f"if test $((now - started)) -ge {_RESET_AFTER_S} || "
-        'test "$(systemctl show --property=NRestarts --value -- "$1")" = 0; then count=0; '
-        f'elif ! test -e "$3"; then count=$((count + 1)); '
-        f"test $count -lt {MIN_CRASHES} || case $count in {steps}*) delay={DELAYS_S[-1]} ;; esac; fi; "
-        'rm -f "$3"; echo "$count $((now + delay))" >"$2"; '
-        'test $delay = 0 || { echo "The node has crashed $count times in a row, and starts in $delay s."; '
-        "sleep $delay; }; exit 0"
-    )
     directory = guard_directory(unit)
     files = [join(directory, _RECORD), join(directory, HAS_LED), mode_link]
-    return ["/bin/sh", "-c", script, COMMAND_NAME, f"{unit}.service", *files]
+    return ["/bin/sh", "-c", _DELAY_SCRIPT, COMMAND_NAME, f"{unit}.service", *files]
 
 
 def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:

@@ -56,6 +56,38 @@ _RESET = (
     "RootDirectory", "TemporaryFileSystem", "RestrictAddressFamilies", "SystemCallFilter", *_PATH_LISTS,
 )  # fmt: skip
 
+# See ``_delay_command``.
+_DELAY_SCRIPT = (
+    # Not the PATH of the unit, which the operator may have narrowed. /bin is for hosts with a split /usr.
+    "export PATH=/usr/bin:/bin; "
+    "unit=$0 comment=$1 node_yaml=$2 fence_dir=$3 delay_file=$4 request=$5 response=$6 wait_for_guard=$7; "
+    'delay=$(cat "$delay_file" 2>/dev/null); '
+    "case $delay in "
+    "0) exit 0 ;; "
+    # Earlier versions wrote only a comment into evnode.yaml. 1: grep has read the file, and it has no such comment.
+    f'*[!0-9]*|"") grep -qsF "$comment" "$node_yaml"; test $? = 1 && exit 0; delay={MAX_FIRST_ELECTION_S} ;; '
+    "esac; "
+    'test -d "$fence_dir" && test "$(systemctl show --property=NRestarts --value -- "$unit")" = 0 && exit 0; '
+    'echo "The node starts when another member leads, in $delay s at the latest."; '
+    'timeout "$delay" /bin/sh -c "$wait_for_guard" sh "$request" "$response"; '
+    # 124: timed out. After any other failure no time has passed yet.
+    'case $? in 0|124) ;; *) sleep "$delay" || '
+    '{ echo "Not starting the node: the start delay that prevents double-signing failed."; exit 1; } ;; esac; '
+    'rm -f "$request" "$response"; '
+    "exit 0"
+)
+_WAIT_FOR_GUARD_SCRIPT = (
+    "request=$1 response=$2; "
+    # A response to an earlier start does not count.
+    'rm -f "$request" "$response" || exec sleep infinity; '
+    'until test -e "$response"; do '
+    # After a boot, the guard's directory may not exist yet.
+    'test -e "$request" || true 2>/dev/null >"$request"; '
+    "sleep 0.25; "
+    "done; "
+    "exit 0"
+)
+
 
 def unit_text(member: Member, settings: Sequence[tuple[str, str]] = (), systemd_version: int | None = None) -> str:
     """Return the text of ``member.unit_path``; ``settings`` are those of the operator's own unit, for the sequencer."""
@@ -184,30 +216,11 @@ def _delay_command(member: Member) -> list[str]:
     The command runs as the service account, which may control the environment of its unit: with LD_PRELOAD, for
     example, that account could take over a command that runs as root.
     """
-    # $0: the unit. $4: the file with the delay. Earlier versions wrote only the comment $1 into evnode.yaml, $2.
-    # $3: the directory of the fence. $5 and $6: the guard's request and response files. $7: the script below.
-    script = (
-        # Not the PATH of the unit, which the operator may have narrowed. /bin is for hosts with a split /usr.
-        "export PATH=/usr/bin:/bin; "
-        'delay=$(cat "$4" 2>/dev/null); case $delay in 0) exit 0 ;; *[!0-9]*|"") '
-        f'grep -qsF "$1" "$2"; test $? = 1 && exit 0; delay={MAX_FIRST_ELECTION_S} ;; esac; '
-        'test -d "$3" && test "$(systemctl show --property=NRestarts --value -- "$0")" = 0 && exit 0; '
-        'echo "The node starts when another member leads, in $delay s at the latest."; '
-        # 124: timed out. After any other failure no time has passed yet.
-        'timeout "$delay" /bin/sh -c "$7" "$5" "$6"; '
-        'case $? in 0|124) ;; *) sleep "$delay" || '
-        '{ echo "Not starting the node: the start delay that prevents double-signing failed."; exit 1; } ;; esac; '
-        'rm -f "$5" "$6"; exit 0'
-    )
-    # After a boot, the guard's directory may not exist yet. A response to an earlier start does not count.
-    wait_for_guard = (
-        'rm -f "$0" "$1" || exec sleep infinity; '
-        'until test -e "$1"; do test -e "$0" || true 2>/dev/null >"$0"; sleep 0.25; done; exit 0'
-    )
     current = f"{member.config_dir}/{member.unit}/current"
     files = [f"{current}/evnode.yaml", os.path.dirname(fence_path(member.unit)), f"{current}/{RESTART_DELAY}"]
     guard_files = [join(guard_directory(member.unit), name) for name in (START_REQUESTED, START_ALLOWED)]
-    return ["/bin/sh", "-c", script, member.service, RETURNS_LATE, *files, *guard_files, wait_for_guard]
+    # Discovery recognizes this command by the argument RETURNS_LATE, in the units of every release.
+    return ["/bin/sh", "-c", _DELAY_SCRIPT, member.service, RETURNS_LATE, *files, *guard_files, _WAIT_FOR_GUARD_SCRIPT]
 
 
 def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:

@@ -87,3 +87,9 @@ def test_a_start_script_is_not_run_to_list_the_settings(tmp_path: Path, content:
     directories = {"config_dir": str(tmp_path / "etc"), "state_dir": str(tmp_path / "state")}
     found = config.read("chain", setting_types=True, host=host, **directories)
     assert found["setting_types"] == ({"log.level": "string"} if is_run else None)
+
+
+def test_the_text_of_a_start_delay_is_no_part_of_the_configuration(tmp_path: Path) -> None:
+    """It differs between releases, which must not count as drift."""
+    numbered = read(tmp_path, added="\nExecStartPre=/bin/sh -c 'sleep $$1' sh 2")
+    assert read(tmp_path, added="\nExecStartPre=/bin/sh -c 'delay=$$1; sleep $$delay' sh 2") == numbered
