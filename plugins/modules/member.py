@@ -173,7 +173,7 @@ options:
       - If this option is set, O(state=installed) also installs the watch service.
     type: int
   fault:
-    description: The fault to inject into the leader if O(state=fault_injected).
+    description: The fault to inject into the leader. Required if O(state=fault_injected).
     type: str
     choices: [stopped, killed, frozen, cut off]
   successor:
@@ -187,10 +187,12 @@ options:
     type: dict
     default: {}
   files:
-    description: The files to write, compare or validate, as the action plugins encode them.
+    description:
+      - The files to write, compare or validate, as the action plugins encode them.
+      - Required if O(state=config_checked) or O(state=inspected).
     type: str
   run_key:
-    description: The key for the checksums of O(state=inspected). Set by the action plugin.
+    description: The key for the checksums. Required if O(state=inspected). Set by the action plugin.
     type: str
   self_repair:
     description: Whether the member repairs its DA problems itself. It needs O(watch_port). Set by the action plugin.
@@ -308,6 +310,12 @@ def main() -> None:
             "keep_running_guard": {"type": "bool", "default": False},
             "self_repair": {"type": "bool", "default": False},
         },
+        # Not successor: a follower has no leadership to transfer, and is called without one.
+        required_if=[
+            ("state", "config_checked", ["files"]),
+            ("state", "inspected", ["files", "run_key"]),
+            ("state", "fault_injected", ["fault"]),
+        ],
         supports_check_mode=True,
     )
     params = module.params

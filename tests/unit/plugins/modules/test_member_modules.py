@@ -203,3 +203,13 @@ def test_symlinked_home_does_not_change_the_owner_of_its_target(
     result = run_module(member, {**given, "state": "prepared", "name": "node-2", "run": "r"})
     assert os.stat(victim).st_uid == 0
     assert result["failed"] is True and str(account_home) in result["msg"]
+
+
+@pytest.mark.parametrize(
+    ("state", "missing"), [("config_checked", "files"), ("inspected", "files, run_key"), ("fault_injected", "fault")]
+)
+def test_a_state_is_refused_without_its_options(
+    tools: Path, profile: dict[str, t.Any], state: str, missing: str
+) -> None:
+    result = step(state, profile, tools)
+    assert result["failed"] and result["msg"].endswith(f"missing: {missing}")
