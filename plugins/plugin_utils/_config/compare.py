@@ -44,10 +44,12 @@ class ConfigState(t.TypedDict):
     ``changes``: changes in the inventory that are not applied yet. ``drift``: manual edits, a sentence for each.
     ``restart_reason``: why the running node differs from the files on disk. ``restart_optional``: it differs only in
     Raft timeouts or peers, as the first leader does after every migration. ``needs_restart``: applying the inventory
-    would restart this member. ``process`` identifies the node's current start.
+    would restart this member. ``process`` identifies the node's current start. ``changes_da_polling``: one of the
+    changes turns DA polling on or off.
     """
 
     changes: t.Sequence[str]
+    changes_da_polling: bool
     drift: t.Sequence[str]
     restart_reason: str | None
     restart_optional: bool
@@ -61,6 +63,7 @@ def config_state(original: Original | None, inputs: Inputs, address: str, on_dis
     pending = pending_keys(on_disk)
     state: ConfigState = {
         "changes": [],
+        "changes_da_polling": False,
         "drift": [],
         "restart_reason": restart_reason(on_disk, pending) or None,
         "restart_optional": bool(pending) and {*pending} <= _CLUSTER_STATE,
@@ -81,6 +84,7 @@ def config_state(original: Original | None, inputs: Inputs, address: str, on_dis
     state["changes"] = [
         describe_change(key, before.get(key), after.get(key), masked) for key in differing_keys(before, after)
     ]
+    state["changes_da_polling"] = before.get(DA_POLLING) != after.get(DA_POLLING)
     state["drift"] = [
         *_file_drift(written, current, target, on_disk, masked),
         *_flag_drift(original, inputs, target, on_disk, masked),

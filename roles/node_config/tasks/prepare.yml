@@ -23,4 +23,4 @@
   # The unit of an earlier release does not pass the DA start height, which DA polling relies on.
   when: >-
     node_config_checked.states[inventory_hostname].drift | default([]) | length > 0
-    or node_config_checked.states[inventory_hostname].changes | default([]) | select('match', 'DA polling') | list | length > 0
+    or node_config_checked.states[inventory_hostname].changes_da_polling | default(false)

@@ -14,8 +14,10 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.changes import config_states
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.member_files import redacted
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original, without_generated
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.snapshot import DA_POLLING
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da_request_size import report_request_size
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.vault import Hider
+from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.action.simulated_cluster import ARGUMENTS, Cluster
 
 POLLING = b"http://evnode-poll@da:7980"
@@ -187,3 +189,23 @@ def test_a_member_that_joins_later_does_not_poll_behind_a_limit() -> None:
     cluster.hosts["m3"].start("follower")  # it has missed the cutover
     cluster.apply()
     assert polling(cluster) == [] and POLLING not in cluster.hosts["m3"].snapshot("raft").yaml
+
+
+def test_a_change_of_polling_is_flagged_for_the_task_that_updates_the_unit() -> None:
+    cluster = Cluster().migrate()
+
+    def flags() -> set[bool]:
+        cluster.plan()
+        return {state["changes_da_polling"] for state in cluster.shared["node_config_checked"]["states"].values()}
+
+    cluster.set(evnode_config_overrides={"log.level": "warn"})
+    assert flags() == {False}
+    cluster.can_poll_da, cluster.tags = True, ["restart"]
+    assert flags() == {True}
+    cluster.apply(restarts_leader=True)
+    assert flags() == {False}
+
+
+def test_the_label_of_the_change_is_the_term_of_the_manual() -> None:
+    """The upgrade guide tells the operator to look for it in the output."""
+    assert DA_POLLING in (CHECKOUT / "docs/operate/upgrade-collection.md").read_text()
