@@ -82,7 +82,7 @@ def binary_refusal(binary: str) -> Refusal | None:
     if weakness is None:
         return None
     remedy = f"copy the sequencer's binary to {binary} on this host yourself"
-    if not weakness.remedy.startswith("chown"):  # do not suggest giving a login user's home to root
+    if os.lstat(weakness.exposed_path).st_uid == 0:  # do not suggest giving a login user's home to root
         remedy = f"run {weakness.remedy}, or {remedy}"
     return Refusal(
         f"that only root can install a binary in {directory}",

@@ -64,6 +64,10 @@ _FALSE = frozenset({"0", "f", "F", "false", "FALSE", "False"})
 class SettingError(HaError):
     """A setting has a value that the node would reject."""
 
+    def __init__(self, problem: str, remedy: str = "correct it") -> None:
+        super().__init__(f"{problem}; {remedy}")
+        self.problem = problem
+
 
 class Setting(t.NamedTuple):
     """A value and where it comes from: ``flag``, ``yaml`` or ``default``."""
@@ -104,7 +108,7 @@ def typed(key: str, text: str) -> object:
         if key in _FLOATS:
             return float(text)
     except ValueError as exc:
-        raise SettingError(f"{key} must be a number, not {text!r}; correct the flag in the unit") from exc
+        raise SettingError(f"{key} must be a number, not {text!r}", "correct the flag in the unit") from exc
     if key in LIST_FLAGS:
         return [item.strip() for item in text.split(",") if item.strip()]
     return text
@@ -119,7 +123,7 @@ def boolean(value: object, key: str) -> bool:
         return True
     if text in _FALSE or text == "":
         return False
-    raise SettingError(f"{key} must be true or false, not {text!r}; correct it")
+    raise SettingError(f"{key} must be true or false, not {text!r}")
 
 
 def is_on(settings: Mapping[str, Setting], key: str) -> bool:
@@ -129,7 +133,7 @@ def is_on(settings: Mapping[str, Setting], key: str) -> bool:
 def seconds(value: object, key: str) -> float:
     """Return a duration (``92ms``, ``1.5s``, ``2m30s``) in seconds; SettingError for anything else."""
     if isinstance(value, bool) or value is None:
-        raise SettingError(f"{key} must be a duration such as 500ms or 2s, not {value!r}; correct it")
+        raise SettingError(f"{key} must be a duration such as 500ms or 2s, not {value!r}")
     if isinstance(value, (int, float)):
         # A bare number counts nanoseconds.
         return float(value) * 1e-9
@@ -140,7 +144,7 @@ def seconds(value: object, key: str) -> float:
         return 0.0
     parts = list(_DURATION_PART.finditer(body))
     if not parts or "".join(part.group(0) for part in parts) != body:
-        raise SettingError(f"{key} must be a duration such as 500ms or 2s, not {text!r}; correct it")
+        raise SettingError(f"{key} must be a duration such as 500ms or 2s, not {text!r}")
     return sign * sum(float(part.group(1)) * _UNITS[part.group(2)] for part in parts)
 
 
@@ -163,7 +167,7 @@ def namespace_hex(name: str) -> str:
 def port_of(address: str, key: str) -> int:
     """Return the port of ``host:port`` or of a TCP/UDP multiaddr; SettingError if there is none."""
     if not _ADDRESS.fullmatch(address):
-        raise SettingError(f"{key} is not a valid address: {address!r}; correct it")
+        raise SettingError(f"{key} is not a valid address: {address!r}")
     if address.startswith("/"):
         parts = address.split("/")
         for at, part in enumerate(parts[:-1]):
@@ -173,7 +177,7 @@ def port_of(address: str, key: str) -> int:
         port = split_address(address)[1]
         if port.isdigit() and ":" in address:
             return int(port)
-    raise SettingError(f"{key} has no valid port: {address!r}; correct it")
+    raise SettingError(f"{key} has no valid port: {address!r}")
 
 
 def on_loopback(address: str) -> str:

@@ -171,7 +171,7 @@ def _value_problem(key: str, value: object, kind: str | None) -> tuple[str, str]
         elif kind == "string" and isinstance(value, list):
             return shown, "use a single string, and separate multiple values with commas"
     except _effective.SettingError as exc:
-        return exc.message.removesuffix("; correct it"), correct
+        return exc.problem, correct
     except ValueError:
         return f"{shown}, which is not a number", correct
     return None
