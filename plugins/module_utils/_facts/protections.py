@@ -34,12 +34,14 @@ class Problem(t.NamedTuple):
 
     reason: str
     remedy: str
+    command: str | None = None
+    """The playbook that the remedy asks to run."""
 
 
 def find_missing(
     unit: str, *, run: Runner = _run, config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR
-) -> list[dict[str, str]]:
-    """Return ``protection``, ``reason`` and ``remedy`` for each protection that this member lacks."""
+) -> list[dict[str, str | None]]:
+    """Return ``protection``, and the fields of its ``Problem``, for each protection that this member lacks."""
     firewall = nft_problem(run) or _raft_rules_problem(unit, config_dir, run)
     problems = {
         "raft-firewall": firewall,
@@ -61,12 +63,14 @@ def nft_problem(run: Runner = _run) -> Problem | None:
         result = run(["nft", "list", "tables"])
     except ProcessError as exc:
         if tools.find("nft"):
-            return Problem(exc.message, f"repair nft, then {RERUN}")
-        return Problem("nft is not installed", f"{_install_remedy('nft')}, then {RERUN}")
+            return Problem(exc.message, f"repair nft, then {RERUN}", "migrate")
+        return Problem("nft is not installed", f"{_install_remedy('nft')}, then {RERUN}", "migrate")
     if result.rc != 0:
         error = result.stderr.strip().partition("\n")[0]
         return Problem(
-            f"nft cannot list tables ({error})", f"boot a kernel with nftables (CONFIG_NF_TABLES), then {RERUN}"
+            f"nft cannot list tables ({error})",
+            f"boot a kernel with nftables (CONFIG_NF_TABLES), then {RERUN}",
+            "migrate",
         )
     return None
 
@@ -93,7 +97,9 @@ def store_link_problem_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> Tr
 def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Problem | None:
     if not os.path.exists(raft_rules_path(unit, config_dir)):
         return Problem(
-            "its nftables rules are not installed", f"{RERUN} while all members are up, and read its warnings"
+            "its nftables rules are not installed",
+            f"{RERUN} while all members are up, and read its warnings",
+            "migrate",
         )
     if "reject" not in run(["nft", "list", "table", "inet", raft_table(unit)]).stdout:
         timer = f"evnode-raft-port-{unit}.timer"
@@ -106,7 +112,7 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
 def _raft_accounts_problem(unit: str, run: Runner) -> Problem | None:
     if "reject" in run(["nft", "list", "table", "inet", raft_accounts_table(unit)]).stdout:
         return None
-    return Problem("its nftables rules are not loaded", f"{RERUN} and read its warnings")
+    return Problem("its nftables rules are not loaded", f"{RERUN} and read its warnings", "migrate")
 
 
 def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
@@ -118,12 +124,14 @@ def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPa
     if store and is_linked and Mode.RAFT not in store.open_modes():
         return None
     if recorded := read_bytes(store_link_problem_path(unit, state_dir)):
-        return Problem(**json.loads(recorded))
+        problem = Problem(**json.loads(recorded))
+        # The file has only the two texts, because released versions fail on any other key.
+        return problem._replace(command="migrate" if RERUN in problem.remedy else None)
     if is_linked:
         return Problem(
-            "the node was started with the old path of the block store", f"run {playbook_command('restart')}"
+            "the node was started with the old path of the block store", f"run {playbook_command('restart')}", "restart"
         )
-    return Problem("the link is not installed", RERUN)
+    return Problem("the link is not installed", RERUN, "migrate")
 
 
 def _socket_destroy_problem(run: Runner) -> Problem | None:

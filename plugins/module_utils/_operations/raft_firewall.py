@@ -164,7 +164,7 @@ def close_port(
     if problem := nft_problem(run):
         # Outdated rules would lock new members out as soon as nft works again.
         removed = open_port(port, check=check, run=run) if before else []
-        return CloseResult(removed, _open_port_warning(me, *problem))
+        return CloseResult(removed, _open_port_warning(me, problem.reason, problem.remedy))
     unknown = ", ".join(peer.name for peer in peers if not peer.sources)
     if unknown:
         return CloseResult(

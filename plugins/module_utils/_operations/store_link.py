@@ -90,7 +90,7 @@ def _record_problem(member: Member, problem: Problem | None) -> None:
         remove_files([path])
     else:
         make_dirs(parent(path), mode=0o700)
-        write_atomic(path, json.dumps(problem._asdict()).encode(), mode=0o600)
+        write_atomic(path, json.dumps({"reason": problem.reason, "remedy": problem.remedy}).encode(), mode=0o600)
 
 
 def _start_command_problem(member: Member, run: Runner) -> Problem | None:

@@ -51,11 +51,15 @@ class ClientStatus(t.TypedDict):
 
 
 class ProtectionProblem(t.TypedDict):
-    """Why a protection is not in effect. ``protection`` is its id, such as ``raft-firewall``."""
+    """Why a protection is not in effect. ``protection`` is its id, such as ``raft-firewall``.
+
+    ``command``: the playbook that the remedy asks to run.
+    """
 
     protection: str
     reason: str
     remedy: str
+    command: str | None
 
 
 class Maintenance(t.TypedDict):

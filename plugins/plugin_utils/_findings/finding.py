@@ -117,7 +117,8 @@ class Finding(t.NamedTuple):
 
     ``member`` may also be a list of members, a pair, or ``ALL``. ``message`` is the sentence that is printed, and is
     empty for ``ok``. ``downtime_at``: if the remedy restarts the sequencer, the position in it at which the expected
-    downtime belongs.
+    downtime belongs. ``command``: the action or stage that the remedy of a health finding asks to run, or ``migrate``
+    for a run without tags.
     """
 
     id: str
@@ -128,11 +129,12 @@ class Finding(t.NamedTuple):
     expected: str = ""
     found: str = ""
     downtime_at: int | None = None
+    command: str | None = None
 
     def as_dict(self) -> dict[str, str]:
         """Return the finding as the JSON report lists it."""
         fields = self._asdict()
-        del fields["downtime_at"]
+        del fields["downtime_at"], fields["command"]
         return {**fields, "why": RULES[self.id].why}
 
     def as_reason(self) -> Reason:

@@ -49,7 +49,9 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     for name, status in statuses.items():
         if why := status["reasons"].get("clients") or status["reasons"].get("reach"):
             message = f"Its client proxy and its connections to other members could not be checked: {why}."
-            yield Finding("client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}")
+            yield Finding(
+                "client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}", command="status"
+            )
     yield from _check_proxies(run, proxies, members, running, producer)
     yield from _check_routes(proxies, running, producer)
     unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
@@ -61,12 +63,14 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     yield from unnamed
     if members and is_due and not proxies and not is_peered and not unnamed and not lacks_proxy(run, statuses):
         remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
+        command = None
         if run.settings.get("evnode_client_proxy"):
+            command = "clients"
             remedy = (
                 f"No port was found that the client proxy may intercept, so use a load balancer ({MANUAL}). "
-                f"For the reason, run {typed_command('clients')}"
+                f"For the reason, run {typed_command(command)}"
             )
-        yield Finding(NOT_ROUTED, NOTICE, ALL, FOLLOW_THE_LEADER, remedy)
+        yield Finding(NOT_ROUTED, NOTICE, ALL, FOLLOW_THE_LEADER, remedy, command=command)
 
 
 def _check_proxies(
@@ -82,37 +86,44 @@ def _check_proxies(
             message = f"Its client proxy is not working: {proxy['error']}."
             if name == producer:
                 message += " It produces the blocks, so the clients of the other members can fail too."
-            yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}")
+            yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}", command="clients")
         elif unknown := [member for member in members if member not in proxy["unreached"]]:
-            yield Finding(_PROXY, DEGRADED, name, f"Its client proxy does not know {', '.join(unknown)}.", remedy)
+            yield Finding(
+                _PROXY,
+                DEGRADED,
+                name,
+                f"Its client proxy does not know {', '.join(unknown)}.",
+                remedy,
+                command="clients",
+            )
         elif proxy["moved"] and name in running:
             message = (
                 f"Its TCP port {', '.join(map(str, proxy['moved']))} no longer listens on the addresses that the "
                 "client proxy intercepts. The proxy may expose the port, or let clients reach a follower."
             )
-            yield Finding(_PROXY, DEGRADED, name, message, remedy)
+            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="clients")
     if outdated := [name for name, proxy in proxies.items() if proxy["is_outdated"]]:
         message = (
             f"The client proxy of {', '.join(outdated)} is from version 1.1.0. Programs and containers on a member, "
             "such as nginx, bypass it."
         )
-        yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy)
+        yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy, command="clients")
     if exposed := [name for name, proxy in proxies.items() if proxy["has_open_cli"]]:
         message = (
             f"The client proxy of {', '.join(exposed)} is from version 1.2.0. Every local account can change its "
             "access lists, and read its key for loopback ports if it has one."
         )
-        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy)
+        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="clients")
     elif admitting := [name for name, proxy in proxies.items() if proxy["admits_old_key"]]:
         message = (
             f"The client proxy of {', '.join(admitting)} still admits keys of version 1.2.0, which every local "
             "account could read."
         )
-        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy)
+        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="clients")
     for name in members if proxies else ():
         if name not in proxies:
             message = f"{name} has no client proxy, unlike other members. Its clients do not reach the leader."
-            yield Finding(_PROXY, DEGRADED, name, message, remedy)
+            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="clients")
 
 
 def _describe_start(run: Run, name: str) -> str:
@@ -145,7 +156,7 @@ def _check_routes(
                 f"Check that its {service} listens there, and that the firewalls admit the members without a limit on "
                 f"connections per source. If you have replaced a member, run {typed_command('clients')}"
             )
-            yield Finding(_PROXY, DEGRADED, target, message, remedy)
+            yield Finding(_PROXY, DEGRADED, target, message, remedy, command="clients")
     for name, proxy in proxies.items():
         if producer and proxy["unreached"].get(producer) == [] and list(proxy["leaders"]) != [producer]:
             targets = " and ".join(proxy["leaders"]) or "no member"
@@ -169,9 +180,8 @@ def _check_loopback_ports(run: Run, statuses: Mapping[str, Status], members: t.S
     if not unrouted <= chosen:
         setting = format_port_setting(intercepted | unrouted)
         remedy = f"Add '{setting}' to the inventory, without a port that takes no transactions. {remedy}"
-    yield Finding(
-        "client-port-not-routed", NOTICE if chosen and not chosen & unrouted else DEGRADED, ALL, message, remedy
-    )
+    severity = NOTICE if chosen and not chosen & unrouted else DEGRADED
+    yield Finding("client-port-not-routed", severity, ALL, message, remedy, command="clients")
 
 
 def _list_loopback_ports(status: Status) -> set[int]:
@@ -198,14 +208,17 @@ def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]
         ports = {urlsplit(enode).port for each, enode in peers[name]["enodes"].items() if each in (name, *others)}
         numbers = ", ".join(sorted(map(str, ports)))
         remedy = f"It redials within a minute. Otherwise open the P2P port (TCP {numbers}) between these members"
+        command = None
         if any(peers[each]["needs_restart"] for each in (name, *others)):
-            remedy = f"Run {typed_command('restart')}"
+            command = "restart"
+            remedy = f"Run {typed_command(command)}"
         elif advice := peers[name]["advice"]:
-            remedy = f"On {name}, {advice}, and restart that client. Then run {typed_command('restart')}"
+            command = "restart"
+            remedy = f"On {name}, {advice}, and restart that client. Then run {typed_command(command)}"
         message = (
             f"Its execution client is not a peer of {', '.join(others)}, so transactions may not reach the leader."
         )
-        yield Finding(_PEERS, DEGRADED, name, message, remedy)
+        yield Finding(_PEERS, DEGRADED, name, message, remedy, command=command)
 
 
 def are_connected(peers: Mapping[str, PeerStatus], one: str, other: str) -> bool:

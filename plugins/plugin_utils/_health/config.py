@@ -37,13 +37,15 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     for name, state in states.items():
         changes = "; ".join(state["changes"])
         if changes and is_partly_applied and name == producer:  # as after every run without tags
-            yield Finding(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {changes}.", restart)
+            yield Finding(
+                RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {changes}.", restart, command="restart"
+            )
         elif changes and is_partly_applied:
             message = f"{name} lacks changes from the inventory, while other members are up to date: {changes}."
-            yield Finding("config-outdated", DEGRADED, name, message, restart)
+            yield Finding("config-outdated", DEGRADED, name, message, restart, command="restart")
         elif changes and is_status:
             message = f"Changes from the inventory are not applied yet: {changes}."
-            yield Finding("config-not-applied", NOTICE, name, message, restart)
+            yield Finding("config-not-applied", NOTICE, name, message, restart, command="restart")
     for name, status in members.items():
         if not (name == producer and is_partly_applied and name in states and states[name]["changes"]):
             yield from _pending_restart(name, status, states.get(name), restart)
@@ -61,7 +63,9 @@ def _pending_restart(name: str, status: Status, state: ConfigState | None, remed
     why = state["restart_reason"] if state else profile["restart"] if profile else None
     if why and status["unit_active"]:
         optional = " This is not urgent." if state and state["restart_optional"] else ""
-        yield Finding(RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy)
+        yield Finding(
+            RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy, command="restart"
+        )
 
 
 def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:

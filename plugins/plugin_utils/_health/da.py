@@ -92,16 +92,16 @@ def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_
     da = status["da"]
     if not da:
         if reason := status["reasons"].get("da"):
-            yield DA_UNREAD(name, "the node's DA heights", reason)
+            yield DA_UNREAD(name, "the node's DA heights", reason)._replace(command="status")
         return
     is_stalled = is_producer and is_submission_stalled(da, settings)
     stall = f"Blocks {da['submitted'] + 1} to {da['height']}{_span(da['submit_lag_s'])} have not been submitted"
     access = da.get("access")
     if is_producer:
         consequence = stall if is_stalled else "This member is the leader, so blocks are not being published"
-        problem = access_problem(name, access, WARN, consequence=consequence, where=_APPLY)
+        problem = access_problem(name, access, WARN, consequence=consequence, where=_APPLY, command="restart")
     else:
-        problem = access_problem(name, access, WARN, where=_APPLY)
+        problem = access_problem(name, access, WARN, where=_APPLY, command="restart")
     if problem:
         yield problem
         return
@@ -172,11 +172,13 @@ def _included_behind(name: str, status: Status, da: DaStatus, settings: Mapping[
     message = f"This member's {describe_inclusion_lag(da)}, and frozen. {cost}"
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:
+        command = None
         remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
     else:
-        remedy = f"run {typed_command('restart', evnode_repair_da='true')} to repair it. {see}"
+        command = "restart"
+        remedy = f"run {typed_command(command, evnode_repair_da='true')} to repair it. {see}"
     expected = f"a DA-included height near {da['submitted']}"
-    return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)
+    return DA_INCLUDED_BEHIND(name, expected, str(da["included"]), remedy, message=message)._replace(command=command)
 
 
 def _span(lag_s: float | None) -> str:
@@ -215,7 +217,9 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             if result.severity == WARN:
                 is_harmless = result.id == DA_INCLUDED_BEHIND.id and not prunes_blocks(settings)
                 severity = NOTICE if is_harmless else DEGRADED
-                yield Finding(result.id, severity, name, result.message, as_sentence(result.remedy))
+                yield Finding(
+                    result.id, severity, name, result.message, as_sentence(result.remedy), command=result.command
+                )
         da = status["da"]
         if status["raft"] and da and da.get("is_advancing") and is_inclusion_behind(da, settings):
             yield Finding("da-catching-up", NOTICE, name, f"Its {describe_inclusion_lag(da)}, and rising.", "")
@@ -227,4 +231,4 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             "every restart, instead of from its recorded position, and freezes once the DA node has pruned it."
         )
         remedy = f"Remove it from evnode_config_overrides, and run {typed_command('restart')}"
-        yield Finding("da-start-height-set", NOTICE, ALL, message, remedy)
+        yield Finding("da-start-height-set", NOTICE, ALL, message, remedy, command="restart")

@@ -67,11 +67,18 @@ _CONSEQUENCE = "As the leader, this member would not publish blocks"
 
 
 def access_problem(
-    member: str, access: DaAccess | None, severity: str, *, consequence: str = _CONSEQUENCE, where: str = IN_INVENTORY
+    member: str,
+    access: DaAccess | None,
+    severity: str,
+    *,
+    consequence: str = _CONSEQUENCE,
+    where: str = IN_INVENTORY,
+    command: str | None = None,
 ) -> Finding | None:
     """Return why a member could not publish; None if it could, or if that is unknown.
 
     ``where`` says where the operator has to correct a setting.
+    ``command``: the action that ``where`` asks to run.
     """
     if access is None:
         return None
@@ -111,7 +118,10 @@ def access_problem(
         return None
     issue, message, remedy = problems[access["result"]]
     expected = "a DA node that accepts this member's submissions"
-    return issue(member, expected, reason, remedy, severity=severity, message=f"{message}. {consequence}")
+    finding = issue(member, expected, reason, remedy, severity=severity, message=f"{message}. {consequence}")
+    if issue is DA_UNFUNDED or (issue is DA_CANNOT_SUBMIT and access["node"]):
+        return finding  # no setting of the member has to change
+    return finding._replace(command=command)
 
 
 def unchecked(member: str, reason: str) -> Finding:

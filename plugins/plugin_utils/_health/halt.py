@@ -27,9 +27,9 @@ def find_halt(statuses: Mapping[str, Status], members: Sequence[str]) -> Finding
     if len(stopped) < quorum(len(members)):
         message = f"A halt of the chain is unfinished, or has ended without {', '.join(halts)}, which cannot start."
         remedy = f"To end it, run {resume_command} (or, to stop all members, {halt_command})"
-        return Finding(PARTLY_HALTED, DEGRADED, ALL, message, remedy)
+        return Finding(PARTLY_HALTED, DEGRADED, ALL, message, remedy, command="resume")
     height = max(filter(None, (halt["height"] for halt in halts.values())), default=None)
     message = f"The chain was halted after block {height}." if height else "The chain was halted."
     if missed := [name for name in members if name not in (stopped if name in statuses else recorded)]:
         message += f" {', '.join(missed)} missed the halt, but cannot form a quorum."
-    return Finding(HALTED, DOWN, ALL, message, f"To end the halt, run {resume_command}")
+    return Finding(HALTED, DOWN, ALL, message, f"To end the halt, run {resume_command}", command="resume")

@@ -63,7 +63,7 @@ def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | N
         if status["history"] and (forks := status["history"]["forks"]):
             message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
             remedy = f"For details, run {typed_command('verify')}"
-            yield Finding("second-history", DEGRADED, name, message, remedy)
+            yield Finding("second-history", DEGRADED, name, message, remedy, command="verify")
 
 
 def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:

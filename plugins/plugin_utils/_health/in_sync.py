@@ -34,11 +34,8 @@ _REMEDIES = (
     ("passphrase|decrypt|signer", "Restore that file from another member, readable by the node's account."),
     ("permission denied|no such file|Failed at step", "Restore that path, and the access of the node's account to it."),
     ("out of memory|OOM killer", "Give the host or the unit more memory."),
-    (
-        "config|flag|malformed|invalid argument",
-        "Make sure that the inventory has a valid value, then run {restart} to apply it.",
-    ),
 )
+_INVALID_SETTING = "config|flag|malformed|invalid argument"
 _LAG_LIMIT = f"{MAX_LAG_BLOCKS} blocks or {MAX_LAG_S:g} s of blocks, whichever is more"
 NOT_RESPONDING = "does not respond as a Raft member"
 
@@ -160,8 +157,8 @@ def why_not_in_sync(name: str, status: Status, tip: Tip) -> Finding | None:
     )
 
 
-def _finding(identity: str, name: str, found: str, message: str, remedy: str) -> Finding:
-    return Finding(identity, DEGRADED, name, message, remedy, "a member in sync", found)
+def _finding(identity: str, name: str, found: str, message: str, remedy: str, command: str | None = None) -> Finding:
+    return Finding(identity, DEGRADED, name, message, remedy, "a member in sync", found, command=command)
 
 
 def rebuild_command(name: str, status: Status) -> str:
@@ -174,7 +171,9 @@ def rebuild_command(name: str, status: Status) -> str:
 
 def not_joined(name: str) -> Finding:
     message = f"{name} is a member of the Raft cluster, but is not configured to run in it."
-    return _finding(NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {typed_command()}")
+    return _finding(
+        NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {typed_command()}", command="migrate"
+    )
 
 
 def _abandoned_block(name: str, status: Status, tip: Tip) -> Finding | None:
@@ -186,14 +185,18 @@ def _abandoned_block(name: str, status: Status, tip: Tip) -> Finding | None:
         "rejects the cluster's."
     )
     remedy = f"To remove that block, run {typed_command('restart', evnode_restart=name)}"
-    return _finding(ABANDONED_BLOCK.id, name, "its execution client has an abandoned block", message, remedy)
+    return _finding(
+        ABANDONED_BLOCK.id, name, "its execution client has an abandoned block", message, remedy, command="restart"
+    )
 
 
 def _unit_problem(name: str, status: Status) -> Finding | None:
     rebuild = rebuild_command(name, status)
     if status.get("is_rebuilding"):
         message = f"{name} is out of the cluster, because its rebuild has not finished."
-        return _finding(NOT_JOINED.id, name, "is being rebuilt", message, f"To finish it, run {rebuild}")
+        return _finding(
+            NOT_JOINED.id, name, "is being rebuilt", message, f"To finish it, run {rebuild}", command="rebuild"
+        )
     if status["mode"] == Mode.ABSENT:
         message = f"{name} is a member of the Raft cluster, but its host has no node."
         return _finding(NOT_JOINED.id, name, "has no node", message, REPLACE_HINT)
@@ -205,37 +208,59 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
     if is_down and (disk := status.get("disk")) and disk["free"] < min(_FULL_BYTES, disk["total"] / 100):
         message = f"{name} is down, and the disk with {disk['path']} is full.{quote_last_error(status)}"
         remedy = f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command()}"
-        return _finding(DISK_FULL, name, "its disk is full", message, remedy)
+        return _finding(DISK_FULL, name, "its disk is full", message, remedy, command="migrate")
     if cause := status["reasons"].get("start"):
         remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
-        return _finding("cannot-start", name, "cannot start", f"{name} cannot start: {cause.rstrip('.')}.", remedy)
+        return _finding(
+            "cannot-start",
+            name,
+            "cannot start",
+            f"{name} cannot start: {cause.rstrip('.')}.",
+            remedy,
+            command="rebuild",
+        )
     if status["crashes"]:
         message = f"{name} is in a crash loop: its node has crashed {status['crashes']} times in a row."
-        remedy = _remedy_for_error(status)
-        remedy = f"{remedy} If its data is damaged, run {rebuild}" if remedy == CHECK_JOURNAL else remedy.rstrip(".")
+        remedy, command = _remedy_for_error(status) or (
+            f"{CHECK_JOURNAL} If its data is damaged, run {rebuild}",
+            "rebuild",
+        )
+        message += quote_last_error(status)
         see = "(see docs/troubleshoot/outage.md#crash-loop)"
-        return _finding(CRASH_LOOP.id, name, "in a crash loop", message + quote_last_error(status), f"{remedy} {see}")
+        return _finding(CRASH_LOOP.id, name, "in a crash loop", message, f"{remedy.rstrip('.')} {see}", command=command)
     if status["unit_active"] is False:
-        remedy = f"{_remedy_for_error(status)} To start it, run {typed_command()}"
-        return _finding(STOPPED, name, NOT_RESPONDING, f"{name} is stopped.{quote_last_error(status)}", remedy)
+        advice, command = _remedy_for_error(status) or (CHECK_JOURNAL, None)
+        message, remedy = (
+            f"{name} is stopped.{quote_last_error(status)}",
+            f"{advice} To start it, run {typed_command()}",
+        )
+        return _finding(STOPPED, name, NOT_RESPONDING, message, remedy, command=command or "migrate")
     return None
 
 
 def maintenance_finding(name: str) -> Finding:
     remedy = f"To end it, run {resume_command(name)}"
-    return _finding(MAINTENANCE, name, "in maintenance", f"{name} is stopped for maintenance.", remedy)
+    return _finding(
+        MAINTENANCE, name, "in maintenance", f"{name} is stopped for maintenance.", remedy, command="resume"
+    )
 
 
 def quote_last_error(status: Status) -> str:
     return f' Its last error: "{status["last_error"]}".' if status.get("last_error") else ""
 
 
-def _remedy_for_error(status: Status) -> str:
+def _remedy_for_error(status: Status) -> tuple[str, str | None] | None:
+    """Return the remedy and its ``Finding.command``, or None if the cause is unknown."""
     if "execution" in status["reasons"]:
-        return "Its execution client does not respond: start that first."
+        return "Its execution client does not respond: start that first.", None
     error = status.get("last_error") or ""
-    remedy = next((remedy for pattern, remedy in _REMEDIES if re.search(pattern, error)), CHECK_JOURNAL)
-    return remedy.format(restart=typed_command("restart"))
+    for pattern, remedy in _REMEDIES:
+        if re.search(pattern, error):
+            return remedy, None
+    if re.search(_INVALID_SETTING, error):
+        remedy = f"Make sure that the inventory has a valid value, then run {typed_command('restart')} to apply it."
+        return remedy, "restart"
+    return None
 
 
 def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:

@@ -56,7 +56,8 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
         if status["mode"] == Mode.RAFT:
             message = f"{name} is still configured as a member of a cluster that no longer runs."
             remedy = f"Run {typed_command('rollback')} again" if not members else f"Run {migrate}"
-            yield Finding("old-member", NOTICE, name, message, f"{remedy} to clean it up.")
+            command = "migrate" if members else "rollback"
+            yield Finding("old-member", NOTICE, name, message, f"{remedy} to clean it up.", command=command)
         elif status["mode"] == Mode.FOLLOWER and status["height"] is None:
             yield Finding(
                 "full-node-silent", NOTICE, name, f"{name} is a full node, and does not respond.", CHECK_JOURNAL

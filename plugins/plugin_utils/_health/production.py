@@ -152,7 +152,7 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
                 f"Stop its unit immediately, then run {typed_command('preflight')} to see how to make it a member "
                 "again."
             )
-            yield Finding(SPLIT_BRAIN, DOWN, alone[0], message, remedy)
+            yield Finding(SPLIT_BRAIN, DOWN, alone[0], message, remedy, command="preflight")
     elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
         message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
         remedy = "Stop the units of the older cluster immediately. See docs/operate/backup.md#restored-hosts"
@@ -169,7 +169,9 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
             sequencer, *_others = possible_producers(status)
             strays = [stray for stray in strays if stray is not sequencer]
             advice = f"Run {typed_command('preflight')} to see how to move it to a systemd unit."
-            yield Finding("no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice)
+            yield Finding(
+                "no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice, command="preflight"
+            )
         for stray in strays:
             if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:
                 continue
@@ -285,10 +287,12 @@ def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
         remedy = f"Check that the members reach each other on the Raft port. See {_OUTAGE}#no-leader"
         return Finding("no-leader", DOWN, ALL, message, remedy)
     message = f"Only {running} of {size} members {'is' if running == 1 else 'are'} known to run, and a quorum is "
+    command = None
     if hosts.in_maintenance and set(hosts.statuses) <= {*_running_members(hosts), *hosts.in_maintenance}:
         remedy = f"End the maintenance of {' or '.join(hosts.in_maintenance)}, or bring the other hosts back."
     elif any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
+        command = "migrate"
         remedy = f"To start the stopped members and restore files that another tool has changed, run {migrate}"
     else:
         remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"
-    return Finding("no-quorum", DOWN, ALL, f"{message}{quorum(size)}.", remedy)
+    return Finding("no-quorum", DOWN, ALL, f"{message}{quorum(size)}.", remedy, command=command)

@@ -54,6 +54,7 @@ def missing_protections(run: Run, statuses: Mapping[str, Status]) -> list[Missin
             "reason": " ".join(run.settings.hide(entry["reason"]).split()),
             "remedy": resolve_commands(entry["remedy"])
             + (_OWN_FIREWALL if entry["protection"] == "raft-firewall" else ""),
+            "command": entry["command"],
         }
         for name, status in statuses.items()
         for entry in status["missing_protections"] or []
@@ -65,9 +66,10 @@ def protection_reasons(run: Run, statuses: Mapping[str, Status], _producer: str 
     for entry in missing_protections(run, statuses):
         member, label = entry["member"], _PROTECTIONS[entry["protection"]][0]
         message = f"{member} has no {label}: {entry['reason']}. {entry['risk']}"
-        yield Finding(entry["protection"], DEGRADED, member, message, as_sentence(f"to fix it, {entry['remedy']}"))
+        remedy = as_sentence(f"to fix it, {entry['remedy']}")
+        yield Finding(entry["protection"], DEGRADED, member, message, remedy, command=entry["command"])
     for name, status in statuses.items():
         if why := status["reasons"].get("missing_protections"):
             message = f"Its Raft firewall and store link could not be checked: {why}."
             remedy = f"To check again, run {typed_command('status')}"
-            yield Finding("protections-unknown", DEGRADED, name, message, remedy)
+            yield Finding("protections-unknown", DEGRADED, name, message, remedy, command="status")

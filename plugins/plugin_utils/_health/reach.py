@@ -101,9 +101,11 @@ def answer_reasons(_run: Run, statuses: Mapping[str, Status], producer: str | No
             ports = _format_ports(reach["silent_ports"])
             message = f"Its application gives no answer on {ports} within {SLOW_S:g} s. {effect}."
             remedy = "Check the log and the load of the node or execution client that listens there, and restart it."
+            command = None
             if statuses[name]["leader"]:
-                remedy = f"{remedy} First transfer leadership: {typed_command('lead', evnode_leader='MEMBER')}"
-            yield Finding(UNANSWERED, DEGRADED, name, message, remedy)
+                command = "lead"
+                remedy = f"{remedy} First transfer leadership: {typed_command(command, evnode_leader='MEMBER')}"
+            yield Finding(UNANSWERED, DEGRADED, name, message, remedy, command=command)
     if not producer or producer not in reaches or reaches[producer]["silent_ports"] or reaches[producer]["is_drained"]:
         return
     unanswered = {

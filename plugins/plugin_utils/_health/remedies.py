@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from ...module_utils._node.quorum import quorum
 from .._findings.finding import DOWN, Finding
-from .._findings.typed_command import resolve_commands, typed_command
 from .._run.actions import ACTIONS, Absence
 from .._run.request import STAGES
 from .._run.run import Run
@@ -29,16 +28,12 @@ def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
 
 
 def _needs_every_host(hosts: Hosts, finding: Finding, unreachable: list[str]) -> bool:
+    if finding.command is None:
+        return False
+    if finding.command == "migrate":
+        # While a host is unreachable, that run starts stopped members, and does nothing else.
+        return finding.severity != DOWN and finding.id not in (STOPPED, DISK_FULL)
+    absence = Absence.REFUSED if finding.command in STAGES else ACTIONS[finding.command].unreachable
     size = len(hosts.raft_members)
     has_spare = size - len({*unreachable, *hosts.in_maintenance}) > quorum(size) and hosts.sequencer not in unreachable
-    remedy = resolve_commands(finding.remedy)
-    for tag in (*ACTIONS, *STAGES):
-        if typed_command(tag) not in remedy:
-            continue
-        absence = ACTIONS[tag].unreachable if tag in ACTIONS else Absence.REFUSED
-        if absence is Absence.REFUSED or (absence is Absence.IF_SPARE and not has_spare):
-            return True
-        remedy = remedy.replace(typed_command(tag), "")  # it may begin with the command without tags
-    # That one starts stopped members, and does nothing else.
-    starts_members = finding.severity == DOWN or finding.id in (STOPPED, DISK_FULL)
-    return typed_command() in remedy and not starts_members
+    return absence is Absence.REFUSED or (absence is Absence.IF_SPARE and not has_spare)

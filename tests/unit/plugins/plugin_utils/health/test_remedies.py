@@ -13,7 +13,6 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.playbook import playbook_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import DEGRADED, DOWN, Finding
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.production import Hosts
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.remedies import adapt_remedy
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.results import UnreadableHost
@@ -23,29 +22,30 @@ from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, UNREACHAB
 @pytest.mark.parametrize(
     ("size", "down", "reason", "command", "waits"),
     [
-        (3, "node-3", "restart-pending", typed_command("restart"), True),
-        (5, "node-3", "restart-pending", typed_command("restart"), False),
-        (5, "node-1", "restart-pending", typed_command("restart"), True),
-        (5, "node-3", "client-proxy", typed_command("clients"), True),
-        (5, "node-3", "cannot-start", typed_command("rebuild", evnode_rebuild="node-2"), True),
-        (3, "node-3", "guard", playbook_command("migrate"), True),
-        (3, "node-3", "member-stopped", typed_command(), False),
-        (3, "node-3", "no-quorum", typed_command(), False),
-        (3, "node-3", "maintenance", typed_command("resume", evnode_maintenance="node-2"), False),
-        (3, "node-3", "protections-unknown", typed_command("status"), False),
+        (3, "node-3", "restart-pending", "restart", True),
+        (5, "node-3", "restart-pending", "restart", False),
+        (5, "node-1", "restart-pending", "restart", True),
+        (5, "node-3", "client-proxy", "clients", True),
+        (5, "node-3", "cannot-start", "rebuild", True),
+        (3, "node-3", "guard", "migrate", True),
+        (3, "node-3", "member-stopped", "migrate", False),
+        (3, "node-3", "no-quorum", "migrate", False),
+        (3, "node-3", "maintenance", "resume", False),
+        (3, "node-3", "protections-unknown", "status", False),
+        (3, "node-3", "port-closed", None, False),
     ],
 )
-def test_commands_that_need_the_host(size: int, down: str, reason: str, command: str, waits: bool) -> None:
+def test_commands_that_need_the_host(size: int, down: str, reason: str, command: str | None, waits: bool) -> None:
     names = [f"node-{number + 1}" for number in range(size)]
     hosts = Hosts({}, {}, {down: UnreadableHost("No route", is_unreachable=True)}, "node-1", names)
-    finding = Finding(reason, DOWN if reason == "no-quorum" else DEGRADED, "node-2", "", f"Run {command}")
+    finding = Finding(reason, DOWN if reason == "no-quorum" else DEGRADED, "node-2", "", "Run it", command=command)
     run: t.Any = mock.Mock(**{"tags.selected": {"status"}})
     note = f" (that command is refused until you bring back {down})" if waits else ""
-    assert adapt_remedy(run, hosts, finding).remedy == f"Run {command}{note}"
+    assert adapt_remedy(run, hosts, finding).remedy == f"Run it{note}"
 
 
 def test_the_health_has_the_note_only_while_the_host_is_unreachable() -> None:
-    problem = {**NO_NFT, "remedy": f"run {playbook_command('migrate')}"}
+    problem = {**NO_NFT, "remedy": f"run {playbook_command('migrate')}", "command": "migrate"}
     results = {**cluster(), "node-2": member("node-2", missing_protections=[problem])}
     assert "is refused" not in " ".join(closing(results)["lines"])
     assert "is refused until you bring back node-3" in " ".join(closing({**results, "node-3": UNREACHABLE})["lines"])
