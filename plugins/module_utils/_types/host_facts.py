@@ -158,7 +158,7 @@ class _PortAnswerRequired(t.TypedDict):
     peer: str
     address: str
     port: int
-    state: str
+    state: t.Literal["open", "silent", "refused", "filtered", "unreachable", "taken"]
     ms: float | None
     reason: str | None
     source: str | None

@@ -6,14 +6,18 @@
 
 from __future__ import annotations
 
+import typing as t
+
 from ...module_utils._types.clients import ClientHost
 from .._run.registered import Result
 from .._run.run import Run
 
 MANUAL = "docs/migrate/clients.md"
 
+Part = t.Literal["proxy", "peers"]
 
-def is_installed(run: Run, part: str) -> bool:
+
+def is_installed(run: Run, part: Part) -> bool:
     return any(part in parts for parts in run.results.parts(Result.DISCOVERY_SELF, "client_path").values())
 
 
@@ -26,11 +30,11 @@ def wants_peers(run: Run) -> bool:
     return is_migration or run.settings.is_chosen("evnode_execution_peering") or is_installed(run, "peers")
 
 
-def list_parts(run: Run) -> list[str]:
+def list_parts(run: Run) -> list[Part]:
     """Return the parts that this run has to set up, check or remove."""
     if not run.find_sequencer_profile():
         return []
-    wanted = {"proxy": run.settings.get("evnode_client_proxy"), "peers": wants_peers(run)}
+    wanted: dict[Part, bool] = {"proxy": run.settings.get("evnode_client_proxy"), "peers": wants_peers(run)}
     return [part for part, is_wanted in wanted.items() if is_wanted or is_installed(run, part)]
 
 

@@ -35,6 +35,10 @@ class ConfigCheck(t.TypedDict):
     states: t.Mapping[str, ConfigState]
 
 
+class RestartLines(t.TypedDict):
+    lines: t.Sequence[str]
+
+
 def by_member(run: Run, setting: str) -> dict[str, dict[str, object]]:
     return {name: run.settings.get(setting, name) for name in run.names}
 
@@ -159,7 +163,7 @@ def check_config(run: Run) -> ConfigCheck:
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
 
-def report_restarts(run: Run) -> dict[str, list[str]]:
+def report_restarts(run: Run) -> RestartLines:
     """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
     before: Mapping[str, ConfigState] = run.result(Result.NODE_CONFIG_CHECKED).get("states") or {}
     after, rolled_out = config_states(run), run.results.parts(Result.RESTART_JOINED, "restart_reason")

@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Iterable, Mapping
 
 from ...module_utils._types.profile import Profile
+from .._run.chain import ChainState
 from .._run.running_nodes import block_time_of
 from .timings import block_time_in
 
@@ -31,7 +32,7 @@ class RaftLogEstimate(t.NamedTuple):
 
 
 def default_trailing_logs(
-    state: str, sequencer: Profile | None, members: Iterable[Profile], overrides: Mapping[str, object] | None
+    state: ChainState, sequencer: Profile | None, members: Iterable[Profile], overrides: Mapping[str, object] | None
 ) -> int:
     """Return ``raft.trailing_logs`` for an inventory that does not set it.
 

@@ -26,7 +26,7 @@ from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
 from .._run import members as _members
 from .._run.actions import Absence, select_actions
 from .._run.addresses import host_and_port
-from .._run.chain import ChainFacts, Cluster, Endpoint, OutdatedSequencer
+from .._run.chain import ChainFacts, ChainState, Cluster, Endpoint, OutdatedSequencer
 from .._run.connection_errors import is_sudo_error
 from .._run.halt import refuse_during_halt
 from .._run.members import Host, hosts_from
@@ -92,11 +92,11 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
 
 def _find_state(
     hosts: Mapping[str, Host], sequencer: str, stages: AbstractSet[str]
-) -> tuple[str, OutdatedSequencer | None]:
+) -> tuple[ChainState, OutdatedSequencer | None]:
     """Return the state that the hosts' modes show, and why the sequencer's host cannot be trusted, if so."""
     modes = {name: host.mode for name, host in hosts.items()}
     outdated = _members.find_outdated_sequencer(hosts, sequencer)
-    state = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
+    state: ChainState = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
     if state == "unknown" and _members.is_full_node_of_own_cluster(hosts, sequencer):
         state = "committed"
         if "rebuild" in stages:
@@ -109,7 +109,7 @@ def _find_state(
     return state, outdated
 
 
-def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: str) -> ChainFacts:
+def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: ChainState) -> ChainFacts:
     """Return the facts of a chain for which this run has nothing to do yet."""
     profiles, modes = run.profiles, {name: host.mode for name, host in hosts.items()}
     profile = profiles.get(run.sequencer)
@@ -189,7 +189,7 @@ def _add_recorded_peer_ids(run: Run, stages: AbstractSet[str], chain: ChainFacts
         _availability.require_recorded_settings(profiles, recorded)
 
 
-def _members_to_start(state: str, names: Sequence[str], profiles: Mapping[str, Profile]) -> list[str]:
+def _members_to_start(state: ChainState, names: Sequence[str], profiles: Mapping[str, Profile]) -> list[str]:
     """Return the members whose unit is stopped or disabled, or all of them if the cluster is incomplete."""
     return [
         name
@@ -199,7 +199,7 @@ def _members_to_start(state: str, names: Sequence[str], profiles: Mapping[str, P
     ]
 
 
-def _describe_producer(sequencer: str, profile: Profile | None, state: str) -> str:
+def _describe_producer(sequencer: str, profile: Profile | None, state: ChainState) -> str:
     """Return a sentence about the single sequencer, if it was producing blocks when the run began."""
     if state != "single" or profile is None or profile["node"]["height"] is None:
         return ""
@@ -271,7 +271,7 @@ def _stages(run: Run) -> set[str]:
     return chosen - skipped - (PREPARE if "prepare" in skipped else set())
 
 
-def _refuse_member_count(run: Run, stages: AbstractSet[str], state: str) -> None:
+def _refuse_member_count(run: Run, stages: AbstractSet[str], state: ChainState) -> None:
     """Refuse to create a cluster of an even number of members, or of fewer than three, in a run without preflight."""
     count = len(run.names)
     if run.chain or "preflight" in stages or "cutover" not in stages or state not in ("single", "regroup"):
@@ -331,7 +331,7 @@ def _refuse_unread_members(
         )
 
 
-def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: str) -> None:
+def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: ChainState) -> None:
     """Refuse an action that needs a cluster if there is none. The message must not suggest a migration as the fix."""
     if state != "single" or run.chain:
         return

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 
 from ...module_utils._types.mode import Mode
+from .._run.chain import ChainState
 from .._run.installed import merge_installed
 from .._run.members import Host
 from .._run.registered import Result
@@ -20,7 +21,7 @@ _CLEANUP = frozenset({"clients", "rollback", "remove"})
 
 
 def find_installed(
-    run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: str
+    run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: ChainState
 ) -> Mapping[str, bool | int]:
     if earlier := run.find_chain():
         return earlier["installed"]  # a membership change reads the hosts again after its rollback

@@ -14,7 +14,7 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._findings.typed_command import typed_command
 from .._plan.plan import chosen_seed, pruned_height
-from .._run.chain import ChainFacts
+from .._run.chain import ChainFacts, ChainState, Seed
 from .._run.members import Host
 from .._run.run import Run
 
@@ -32,7 +32,7 @@ def choose_seed(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], c
     chain["seed"] = chain["seed"] or _seed(run, chain, profile)
 
 
-def _rebuild(run: Run, state: str, hosts: Mapping[str, Host]) -> tuple[str, str, str]:
+def _rebuild(run: Run, state: ChainState, hosts: Mapping[str, Host]) -> tuple[str, Seed, str]:
     """Return the member to rebuild, its seed method and its source. A copy stops its source, so it is opt-in."""
     member = str(run.settings.get("evnode_rebuild"))
     # An interrupted rebuild has left the member in the mode of a full node.
@@ -52,11 +52,11 @@ def _rebuild(run: Run, state: str, hosts: Mapping[str, Host]) -> tuple[str, str,
     others = [name for name in hosts if name != member]
     source = max(others, key=lambda name: (hosts[name].is_running, hosts[name].leads is False))
     copies = run.settings.get("evnode_seed") == "copy" if run.settings.is_chosen("evnode_seed") else bool(chosen)
-    seed = "copy" if copies else "follow"
+    seed: Seed = "copy" if copies else "follow"
     return member, seed, chosen or source
 
 
-def _seed(run: Run, chain: ChainFacts, profile: Profile | None) -> str:
+def _seed(run: Run, chain: ChainFacts, profile: Profile | None) -> Seed:
     """Return whether joiners ``follow`` or ``copy``."""
     setting, has_source = str(run.settings.get("evnode_seed")), bool(run.settings.get("evnode_seed_from"))
     must_copy = chain["state"] == "single" and pruned_height(profile) > 0

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import typing as t
 from http import HTTPStatus
 
 from ...module_utils._node.da_client import LARGE_REQUEST_MB
@@ -57,7 +58,11 @@ def _check_inconclusive_test(name: str, reading: DaReading) -> Finding | None:
     return DA_REQUEST_SIZE(name, "HTTP 200", found, remedy, message=message)
 
 
-def report_request_size(run: Run) -> dict[str, list[str]]:
+class SizeWarnings(t.TypedDict):
+    lines: t.Sequence[str]
+
+
+def report_request_size(run: Run) -> SizeWarnings:
     """Return the warnings of a run without preflight, as ``lines``."""
     findings = []
     for name, reading in da_readings(run, Result.VERIFICATION_DA_ACCESS).items():

@@ -20,6 +20,8 @@ from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.vault import Verbatim
 
+Verdict = t.Literal["healthy", "aborted", "unhealthy", "unknown"]
+
 
 class Outcome(t.NamedTuple):
     """Result of a handover.
@@ -29,7 +31,7 @@ class Outcome(t.NamedTuple):
     ``healthy``: the members that hold the next block; after an abort, the sequencer's host if it has seen a new block.
     """
 
-    verdict: str
+    verdict: Verdict
     height: int | None
     hash: str | None
     healthy: list[str]
@@ -38,7 +40,7 @@ class Outcome(t.NamedTuple):
 
 
 class _HandoverEndRequired(t.TypedDict):
-    verdict: Verbatim[str]
+    verdict: Verbatim[Verdict]
     height: int | None
     hash: str | None
     healthy: t.Sequence[str]

@@ -23,7 +23,7 @@ from .._config.raft_log import RaftLogEstimate
 from .._config.secret_files import secret_files
 from .._findings.typed_command import typed_command
 from .._preflight.evidence import size
-from .._run.chain import MemberFacts
+from .._run.chain import ChainState, MemberFacts, Seed
 from .._run.running_nodes import is_lazy
 from .downtime import CHECKPOINT, TO_CLUSTER, TO_CLUSTER_UNLOGGED, TO_SINGLE, Downtime, expected_downtime
 
@@ -46,7 +46,7 @@ class PlanInputs(t.TypedDict):
     the sequencer's node uses. ``choices``: all settings that change what the run does.
     """
 
-    state: str
+    state: ChainState
     joining: Sequence[str]
     hosts_without_config: Sequence[str]
     waiting: Sequence[str]
@@ -159,14 +159,14 @@ def pruned_height(profile: Profile | None) -> int:
     return (profile["node"]["pruned_height"] if profile else None) or 0
 
 
-def chosen_seed(setting: str, profile: Profile | None, client_unit: str) -> str:
+def chosen_seed(setting: str, profile: Profile | None, client_unit: str) -> Seed:
     """Return ``follow`` or ``copy``, for ``auto`` the quicker one.
 
     A short chain is fetched as quickly as it is copied, and without a stop. A joiner whose execution client is not
     copied executes all blocks either way.
     """
     if setting != "auto":
-        return setting
+        return "copy" if setting == "copy" else "follow"
     if profile is None:
         return "follow"
     if pruned_height(profile):

@@ -16,7 +16,7 @@ from ...module_utils._types.host_facts import HostFacts, PortProbe, RttMeasureme
 from ...module_utils._types.profile import Profile
 from .._config.timings import SEND, duration_ms, max_rtt_ms, timings
 from .._findings.finding import Finding
-from .._run.chain import MemberFacts, OutdatedSequencer
+from .._run.chain import ChainState, MemberFacts, OutdatedSequencer
 from .._run.registered import Result
 from .._run.results import UnreadableHost, host_facts_of, only_readable
 from .._run.run import Run
@@ -49,7 +49,7 @@ class Options(t.TypedDict):
     raft_port: int
     handover_port: int
     raft_dir: str
-    state: str
+    state: ChainState
     outdated: OutdatedSequencer | None
     joining: Sequence[str]
     profiles: Mapping[str, Profile]

@@ -10,6 +10,10 @@ import typing as t
 
 from ...module_utils._types.profile import EmptyProfile, Profile
 
+ChainState = t.Literal["single", "committed", "cluster", "regroup", "replace", "unknown"]
+"""See ``migration_state``. ``regroup``: the inventory has other members. ``replace``: one member is set up anew."""
+Seed = t.Literal["follow", "copy"]
+
 
 class _MemberFactsRequired(t.TypedDict):
     name: str
@@ -73,8 +77,7 @@ class OutdatedSequencer(t.TypedDict):
 class ChainFacts(t.TypedDict):
     """The variable ``discovery_chain``.
 
-    ``state``: ``single``, ``committed``, ``cluster``, ``regroup``, ``replace`` or ``unknown``. ``changes``: whether
-    this run changes hosts. ``sequencer`` is empty if that host could not be read.
+    ``changes``: whether this run changes hosts. ``sequencer`` is empty if that host could not be read.
 
     ``cluster``: the running cluster, or else the next one. ``old``: the cluster that this run dissolves because the
     inventory has other members. ``taken_out``: the Raft address of each of its members that is removed.
@@ -91,7 +94,7 @@ class ChainFacts(t.TypedDict):
 
     run: str
     changes: bool
-    state: str
+    state: ChainState
     producing: str
     before: t.Sequence[StatusRow]
     sequencer: Profile | EmptyProfile
@@ -112,7 +115,7 @@ class ChainFacts(t.TypedDict):
     starting: t.Sequence[str]
     joining: t.Sequence[str]
     away: int
-    seed: str
+    seed: t.Literal[Seed, ""]
     seed_from: str
     installed: t.Mapping[str, bool | int]
     execution_rpc: t.Mapping[str, str]

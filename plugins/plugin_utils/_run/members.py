@@ -21,7 +21,7 @@ from ...module_utils._system.host_port import split_address
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._findings.typed_command import typed_command
-from .chain import MemberFacts, OutdatedSequencer
+from .chain import ChainState, MemberFacts, OutdatedSequencer
 
 
 class MembershipDiff(t.NamedTuple):
@@ -81,7 +81,7 @@ def describe_differing_settings(settings: Mapping[str, Mapping[str, object]], re
     return sentences
 
 
-def migration_state(modes: Mapping[str, str | None], sequencer: str | None) -> str:
+def migration_state(modes: Mapping[str, str | None], sequencer: str | None) -> ChainState:
     """Return the state of the chain.
 
     ``single``: one sequencer produces blocks alone. ``committed``: the sequencer's host is in Raft mode and another

@@ -44,7 +44,15 @@ _HOST_AND_PORT = re.compile(r"([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}")
 _COLLECTION = Path(__file__).resolve().parents[3]
 
 
-def request(run: Run) -> Verbatim[dict[str, t.Any]]:
+class Request(t.TypedDict):
+    tags: t.Sequence[str]
+    facts: bool
+    plans_alone: bool
+    warning: str
+    single_run_settings: t.Sequence[str]
+
+
+def request(run: Run) -> Verbatim[Request]:
     """Return ``tags``, the stages or the action to run (``all`` by default), and a ``warning``.
 
     ``facts``: whether settings use host facts, which then have to be gathered. ``plans_alone``: whether only the tag

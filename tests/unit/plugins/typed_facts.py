@@ -103,6 +103,8 @@ def _empty(kind: t.Any) -> t.Any:
         return None
     if len(alternatives(kind)) > 1 or t.get_origin(kind) is collections.abc.Mapping:
         return {}
+    if t.get_origin(kind) is t.Literal:
+        return ""
     if t.is_typeddict(kind):
         return complete(kind, {})
     return [] if t.get_origin(kind) is collections.abc.Sequence else kind()
