@@ -27,7 +27,7 @@ def prepare(member: Node, members: list[Node], first: Node) -> Member:
     (mode / "evnode.yaml").write_text(member.yaml_path.read_text())
     (mode / "args.env").write_text(arguments_file(member.start_args()))
     member.as_full_node(first)
-    profile: dict[str, Any] = {
+    profile: Any = {
         "unit": "ev-node",
         "binary": str(member.bench.binary),
         "user": "root",

@@ -162,7 +162,7 @@ SPEC: dict[str, dict[str, t.Any]] = {
 
 def build_settings(params: dict[str, t.Any]) -> Settings:
     """Convert the module's options to the settings of the handover. Raises HaError if they contradict each other."""
-    node = profile_of(params["member"], params.pop("profile"), params["members"])
+    node: dict[str, t.Any] = {**profile_of(params["member"], params.pop("profile"), params["members"])}
     settings = {name: value for name, value in params.items() if name != "key"}
     members = {member["name"]: member for member in params["members"]}
     sequencer_ids = [member["node_id"] for member in params["members"] if member["sequencer"]]

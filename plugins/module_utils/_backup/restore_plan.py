@@ -22,6 +22,9 @@ from .._system.trusted_path import TrustedPath, join
 from .._types.mode import Mode
 from .manifest import BackupError
 
+if t.TYPE_CHECKING:
+    from .._types.profile import MemberProfile
+
 STARTED, COPIED, REBOOTED, DONE = "started", "copied", "rebooted", "done"
 _RECORD = "restore.json"
 _LOCK_TIMEOUT_S = 600
@@ -60,7 +63,8 @@ class Plan(t.NamedTuple):
     @property
     def member(self) -> Member:
         """The host gets a joiner's unit, as if a rollback had made a joiner the single sequencer."""
-        member = Member(self.node, {"raft_dir": self.raft_dir}, "", environment=self.environment)
+        profile = t.cast("MemberProfile", self.node)
+        member = Member(profile, {"raft_dir": self.raft_dir}, "", environment=self.environment)
         return member._replace(config_dir=self.config_dir, state_dir=self.state_dir)
 
     @property

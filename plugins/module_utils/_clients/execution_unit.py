@@ -68,7 +68,7 @@ def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
     """Return the member's client. Raise HaError, with a reason that ends a sentence, if no unit runs one."""
     recorded = read_peers(member.unit, member.state_dir)
     try:
-        unit = named_unit or find_unit(member.profile["execution"]["engine_url"], discovery.Host())
+        unit = named_unit or find_unit(member.execution_url("engine_url"), discovery.Host())
     except SourceError as exc:
         if not recorded:
             raise HaError("it is stopped, or does not run in a systemd unit") from exc

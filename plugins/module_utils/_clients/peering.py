@@ -85,7 +85,7 @@ def configure(member: Member, client: ExecutionUnit, spec: PeerSpec, *, check: b
     if is_spare and peers.needs_restart():
         changes.append(f"restart {client.unit}.service")
         if not check:
-            _restart(member, Client(client.unit, member.profile["execution"]["eth_url"]))
+            _restart(member, Client(client.unit, member.execution_url("eth_url")))
     return changes
 
 

@@ -13,6 +13,9 @@ import typing as t
 from .._member.member import Member
 from .turns import Turns, slot_blocks
 
+if t.TYPE_CHECKING:
+    from .._types.profile import MemberProfile
+
 AS_ROOT = "repair"
 """The second argument with which the repair unit starts the monitor's zipapp."""
 
@@ -30,7 +33,8 @@ class RepairConfig(t.NamedTuple):
 
     @property
     def member(self) -> Member:
-        return Member(self.profile, {"members": self.members}, self.name, intake_ports=self.intake_ports)
+        profile = t.cast("MemberProfile", self.profile)
+        return Member(profile, {"members": self.members}, self.name, intake_ports=self.intake_ports)
 
     @property
     def turns(self) -> Turns:

@@ -100,7 +100,7 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
                 member,
                 node,
                 clock,
-                max_wait_s=spare_blocks * member.profile["block_time_s"],
+                max_wait_s=spare_blocks * member.block_time_s,
                 last_check=lambda: _require_turn(config, request, node, clock),
             )
         # A former leader exits, and may hang. This also skips the restart delay.

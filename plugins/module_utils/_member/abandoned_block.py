@@ -36,7 +36,7 @@ def is_head_rejected(unit: str, client_height: int, node_height: int | None, run
 def find_rejected_height(member: Member, run: Runner = _run) -> int | None:
     """The block at this height is abandoned once the cluster has committed that height. The caller checks that."""
     try:
-        height = int(ExecutionClient(member.profile["execution"]["eth_url"]).block(None)["height"])
+        height = int(ExecutionClient(member.execution_url("eth_url")).block(None)["height"])
     except ExecutionError:
         return None
     stored = None

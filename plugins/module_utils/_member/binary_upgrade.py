@@ -98,7 +98,7 @@ class Upgrade(t.NamedTuple):
 
 def plan_upgrade(member: Member) -> Upgrade | None:
     """Return the upgrade that a member needs, or None. Raise UpgradeError if its binary must not be replaced."""
-    binary, sha256 = str(member.profile["binary"]), member.program_sha256
+    binary, sha256 = member.profile["binary"], member.program_sha256
     rights = _select_account(binary, service_account(member.profile))
 
     def inspect(link: TrustedPath) -> list[t.Any]:

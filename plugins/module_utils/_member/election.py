@@ -53,7 +53,7 @@ def elect_successor(
     """
     address = next(other["raft_address"] for other in member.others if other["name"] == member.successor)
     journal.append(member.journal, member.run, "relieving", {"successor": member.successor})
-    block_time_s = float(member.profile.get("block_time_s") or 1)
+    block_time_s = member.block_time_s
     height = index = lag = 0
     grown_at, began_at = -math.inf, clock.monotonic()
     window = DaWindow(node, block_time_s, float(member.profile.get("da_block_time_s") or 0))

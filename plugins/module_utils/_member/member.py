@@ -11,12 +11,14 @@ import typing as t
 
 from .._node.host_address import replace_address
 from .._system import paths
+from .._system.errors import HaError
 from .._system.trusted_path import TrustedPath, join
 
+if t.TYPE_CHECKING:
+    from .._types.profile import MemberProfile
 
-def profile_of(
-    name: str, profile: t.Mapping[str, t.Any], members: t.Sequence[t.Mapping[str, t.Any]]
-) -> dict[str, t.Any]:
+
+def profile_of(name: str, profile: t.Mapping[str, t.Any], members: t.Sequence[t.Mapping[str, t.Any]]) -> MemberProfile:
     """Return the sequencer's profile, adapted to this member.
 
     The addresses of the node and of its execution client are replaced with those of this member's host.
@@ -28,7 +30,7 @@ def profile_of(
     if execution:
         urls = {key: rewrite_for_member(str(execution[key]), name, members) for key in ("eth_url", "engine_url")}
         own["execution"] = {**execution, **urls}
-    return {**profile, **own}
+    return t.cast("MemberProfile", {**profile, **own})
 
 
 def rewrite_for_member(text: str, name: str, members: t.Sequence[t.Mapping[str, t.Any]]) -> str:
@@ -57,7 +59,7 @@ class Client(t.NamedTuple):
 class Member(t.NamedTuple):
     """Options of the module ``member``; ``profile`` is what sequencer_info returns."""
 
-    profile: t.Mapping[str, t.Any]
+    profile: MemberProfile
     cluster: t.Mapping[str, t.Any]
     name: str
     run: str = "-"
@@ -88,11 +90,23 @@ class Member(t.NamedTuple):
 
     @property
     def unit(self) -> str:
-        return str(self.profile["unit"])
+        return self.profile["unit"]
 
     @property
     def service(self) -> str:
         return f"{self.unit}.service"
+
+    @property
+    def block_time_s(self) -> float:
+        """ev-node's default if the setting could not be read."""
+        return self.profile.get("block_time_s") or 1.0
+
+    def execution_url(self, key: t.Literal["eth_url", "engine_url"]) -> str:
+        """Return a URL of the execution client. Raises HaError for a chain without one."""
+        url = (self.profile["execution"] or {}).get(key)
+        if url is None:
+            raise HaError(f"This step needs an execution client, but {self.service} on {self.name} uses none")
+        return url
 
     @property
     def me(self) -> t.Mapping[str, t.Any]:
@@ -134,7 +148,7 @@ class Member(t.NamedTuple):
 
     @property
     def yaml_path(self) -> str:
-        return str(self.profile["yaml_path"])
+        return self.profile["yaml_path"]
 
     @property
     def yaml_target(self) -> TrustedPath:

@@ -173,8 +173,8 @@ def _environment(member: Member) -> dict[str, str]:
     A joiner gets those of the sequencer's unit. The sequencer gets those that its wrapper script set for the node.
     """
     values = variables_from(member.environment)
-    listed = member.profile.get("environment" if member.role == "joiner" else "wrapper_variables") or []
-    names = dict.fromkeys(item.partition("=")[0] for item in listed)
+    listed = member.profile.get("environment") if member.role == "joiner" else member.profile.get("wrapper_variables")
+    names = dict.fromkeys(item.partition("=")[0] for item in listed or [])
     unread = ", ".join(sorted(names.keys() - values.keys()))
     if unread:
         raise MemberUnitError(

@@ -99,7 +99,7 @@ def drop_in_texts(member: Member, systemd_version: int | None = None) -> dict[Tr
     if member.role == "sequencer":
         return {}
     hint = f"{MARK}: repeats {member.service}, which another tool may replace. Changes here are overwritten."
-    account: Settings = [("User", str(member.profile["user"])), ("Group", str(member.profile["group"]))]
+    account: Settings = [("User", member.profile["user"]), ("Group", str(member.profile["group"]))]
     return {
         join(with_suffix(member.unit_path, ".d"), FIRST_DROP_IN): unit(
             {
@@ -167,7 +167,7 @@ def _node_service(member: Member) -> Settings:
     return [
         ("EnvironmentFile", f"{member.config_dir}/{member.unit}/current/args.env"),
         ("EnvironmentFile", f"-{member.config_dir}/{member.unit}/current/{DA_START}"),
-        ("ExecStart", Command([str(member.profile["binary"])], arguments_from=variables)),
+        ("ExecStart", Command([member.profile["binary"]], arguments_from=variables)),
         # ev-node exits with status 0 on a SIGTERM from anywhere. systemd never restarts a unit that it has stopped.
         ("Restart", "always"),
         ("RestartPreventExitStatus", ""),

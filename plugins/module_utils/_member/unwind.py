@@ -42,7 +42,7 @@ class _Outcome(t.NamedTuple):
 
 def unwind_head(member: Member, client_unit: str, height: int, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
     """Stop node and client, remove the client's block ``height``, and start both. Raises HaError."""
-    client = Client(client_unit, member.profile["execution"]["eth_url"])
+    client = Client(client_unit, member.execution_url("eth_url"))
     text = _render_unit(client, build_command(_read_arguments(client, run), height - 1), run)
     journal.append(member.journal, member.run, "unwinding", {"height": height})
     try:

@@ -33,9 +33,10 @@ from . import rotate_jwt, rotate_passphrase
 def read_checksums(member: Member, run_key: bytes) -> dict[str, t.Any]:
     """Return keyed checksums, which can be compared within this run and reveal nothing about a weak secret."""
     profile, account = member.profile, service_account(member.profile)
-    has_key = (profile.get("signer") or {}).get("type") == "file" and bool(profile.get("passphrase_file"))
-    passphrase = read_file(account, profile["passphrase_file"]) if has_key else None
-    jwt = read_file(account, profile["jwt_file"]) if profile.get("jwt_file") else None
+    passphrase_file, jwt_file = profile.get("passphrase_file"), profile.get("jwt_file")
+    has_key = bool(passphrase_file) and profile["signer"]["type"] == "file"
+    passphrase = read_file(account, passphrase_file) if passphrase_file and has_key else None
+    jwt = read_file(account, jwt_file) if jwt_file else None
     secrets = {"passphrase": (passphrase or b"").strip(), "jwt": rotate_jwt.normalize(jwt or b"")}
     return {
         "checksums": {name: hmac.new(run_key, value, hashlib.sha256).hexdigest() for name, value in secrets.items()},

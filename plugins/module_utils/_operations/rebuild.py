@@ -52,7 +52,7 @@ def move_data_aside(
     A member whose data was moved by an interrupted run keeps what it has synced since.
     """
     owner, marker = service_account(member.profile), join(member.state, _MARKER)
-    store = member_path(str(member.profile["db_path"]))
+    store = member_path(member.profile["db_path"])
     if mode.current(member.config_dir, member.unit) != Mode.RAFT and not os.path.exists(marker):
         is_empty = bool(incomplete_copy.list_directories(member.state)) or not with_account(owner, store, _has_files)
         if is_empty and not check:

@@ -112,7 +112,7 @@ def _find_outdated_client(member: Member, run: Runner) -> tuple[Client, str] | N
         return member.client, "its execution client's binary was replaced while it was running"
     peers = read_peers(member.unit, member.state_dir)
     if peers and peers.needs_restart(run):
-        client = Client(peers.client_unit, member.profile["execution"]["eth_url"])
+        client = Client(peers.client_unit, member.execution_url("eth_url"))
         return client, "its execution client's peers have changed"
     return None
 

@@ -70,7 +70,10 @@ def rotate(
     client = member.client
     if client is None:
         raise JwtError("The execution client's unit is unknown. Set evnode_execution_service")
-    files = inspect_files([(member.profile["jwt_file"], service_account(member.profile, run=run)), client_file(client)])
+    path = member.profile["jwt_file"]
+    if path is None:
+        raise JwtError(f"{member.service} reads its JWT secret from no file, so there is none to replace")
+    files = inspect_files([(path, service_account(member.profile, run=run)), client_file(client)])
     outdated = [file for file in files if normalize(file.content) != normalize(secret)]
     if not outdated and _find_rejection(member, secret) is None:
         return []
@@ -190,7 +193,7 @@ def restart_with(
 def _find_rejection(member: Member, secret: bytes) -> str | None:
     """Return why the client's Engine API does not accept the secret, None if it does."""
     try:
-        url = member.profile["execution"]["engine_url"]
+        url = member.execution_url("engine_url")
         ExecutionClient(url, timeout=5, jwt_secret=normalize(secret).decode("ascii")).engine_methods()
     except ExecutionError as exc:
         return exc.message

@@ -14,6 +14,7 @@ from .._member.mode import current
 from .._node.signer import Signer, SignerError, address_of, verify_passphrase
 from .._system import disk
 from .._system.as_account import read_file
+from .._system.errors import HaError
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .secret_origin import refuse_secret_in_environment
@@ -25,7 +26,10 @@ if t.TYPE_CHECKING:
 
 def pair_paths(member: Member) -> list[str]:
     """Return the paths of the key and of its passphrase."""
-    return [member.profile["signer"]["path"], member.profile["passphrase_file"]]
+    key, passphrase = member.profile["signer"]["path"], member.profile["passphrase_file"]
+    if key is None or passphrase is None:
+        raise HaError(f"This step needs a key file and a passphrase file, but {member.service} does not use both")
+    return [key, passphrase]
 
 
 def rotate(member: Member, key: bytes, passphrase: bytes, *, check: bool = False, run: Runner = _run) -> list[str]:

@@ -49,7 +49,7 @@ def prepare_host(member: Member, check: bool) -> StateResult:
     node = member.profile
     home, binary = node["home"], node["binary"]
     directory = os.path.dirname(binary)
-    states = create_account(node["user"], node["group"], os.path.dirname(home), check=check)
+    states = create_account(node["user"], str(node["group"]), os.path.dirname(home), check=check)
     owner = service_account(node, may_be_missing=check)
     has_program = _read_checksum(binary, owner) == node["binary_sha256"]
     refused = directory_refusals(node, member.raft_dir, owner) + file_refusals(node, owner, has_binary=has_program)
@@ -543,7 +543,7 @@ def _label_binary(member: Member, check: bool) -> list[str]:
 
     if not selinux.is_enabled():
         return []
-    binary = str(member.profile["binary"])
+    binary = member.profile["binary"]
     changes = selinux.label_binary(binary, service_account(member.profile, may_be_missing=check), check=check)
     libraries = bundled_libraries.library_dir(binary)
     return changes + (selinux.label_binaries(libraries, check=check) if exposure(libraries, None) is None else [])

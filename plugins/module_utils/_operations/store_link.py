@@ -60,7 +60,7 @@ def link_store(member: Member, *, check: bool = False, run: Runner = _run) -> Li
 
 
 def _link(member: Member, check: bool, run: Runner) -> tuple[list[str], Problem | None]:
-    store, path = _store(member), str(member.profile["db_path"])
+    store, path = _store(member), member.profile["db_path"]
     problem = _start_command_problem(member, run)
     # With a closed link, that command would fail and the member could not start.
     open_in = _mode.MODES if problem else _modes_using_old_path(member, run)
@@ -94,7 +94,7 @@ def _record_problem(member: Member, problem: Problem | None) -> None:
 
 
 def _start_command_problem(member: Member, run: Runner) -> Problem | None:
-    path = str(member.profile["db_path"])
+    path = member.profile["db_path"]
     account = service_account(member.profile, may_be_missing=True)
     argv = next((argv for argv in _start_commands(member, run) if uses_path(argv, path, account)), None)
     if argv is None:
@@ -136,7 +136,7 @@ def unlink_store(member: Member, *, check: bool = False) -> list[str]:
     store = _store(member)
     if not check:
         _record_problem(member, None)
-        copy = yaml_copy_path(str(member.profile["home"]))
+        copy = yaml_copy_path(member.profile["home"])
         with_rights_for(copy, store.owner, lambda path: remove_files([path]))
     if not (os.path.islink(store.own) or store.is_linked()):
         return []
@@ -147,7 +147,7 @@ def unlink_store(member: Member, *, check: bool = False) -> list[str]:
 
 def _store(member: Member) -> Store:
     owner = service_account(member.profile, may_be_missing=True)
-    return Store(str(member.profile["db_path"]), join(member.config_dir, member.unit), owner)
+    return Store(member.profile["db_path"], join(member.config_dir, member.unit), owner)
 
 
 def _modes_using_old_path(member: Member, run: Runner) -> list[str]:
@@ -155,13 +155,13 @@ def _modes_using_old_path(member: Member, run: Runner) -> list[str]:
     mode = _mode.detect(member.config_dir, member.unit, exists=True)
     pid = systemd.read_main_pid(member.service, run=run)
     arguments = (read_bytes(join(PROC, str(pid), "cmdline")) or b"").split(b"\0") if pid else []
-    own = member_path(str(member.profile["db_path"])).encode()
+    own = member_path(member.profile["db_path"]).encode()
     return [mode] if arguments and not any(argument.endswith(own) for argument in arguments) else []
 
 
 def _application_problem(member: Member) -> Problem | None:
     """Return why the link would keep the application from its own data, or None if it would not."""
-    home, store = str(member.profile["home"]), f"{member.profile['db_path']}/"
+    home, store = member.profile["home"], f"{member.profile['db_path']}/"
     owner = service_account(member.profile)
     for name in data_in_home(member, owner):
         path = f"{os.path.join(home, name)}/"

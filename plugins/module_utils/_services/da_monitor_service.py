@@ -42,13 +42,14 @@ def repairs_itself(member: Member) -> bool:
 
 def build_argument(member: Member) -> str:
     repair = _describe_repair(member)._asdict() if repairs_itself(member) else None
-    config = MonitorConfig(member.unit, str(member.profile["rpc_address"]), bool(member.watch_port), repair)
+    config = MonitorConfig(member.unit, member.profile["rpc_address"], bool(member.watch_port), repair)
     return json.dumps(config._asdict())
 
 
 def _describe_repair(member: Member) -> RepairConfig:
     """Every account can read the unit. The profile has its secrets masked."""
-    profile = {key: member.profile[key] for key in _PROFILE_KEYS if key in member.profile}
+    known = dict(member.profile)
+    profile = {key: known[key] for key in _PROFILE_KEYS if key in known}
     if execution := member.profile.get("execution"):
         profile["execution"] = {"eth_url": execution["eth_url"]}
     return RepairConfig(
@@ -65,7 +66,7 @@ def _describe_repair(member: Member) -> RepairConfig:
 def build_spec(member: Member) -> install.ServiceSpec:
     service = locate(member)
     settings = [
-        ("User", str(member.profile["user"])),
+        ("User", member.profile["user"]),
         ("Group", str(member.profile["group"])),
         ("RestartSec", "10"),
         ("RuntimeDirectory", service_name(DA_MONITOR, member.unit)),

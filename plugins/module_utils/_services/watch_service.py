@@ -58,7 +58,7 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
     """``is_passive``: the service only serves HTTP, because its cluster does not exist yet or is not finalized."""
     service, node = locate(member), member.profile
     client = (node["execution"] or {}).get("eth_url")
-    is_lazy = node.get("longest_interval_s", 0) > node["block_time_s"]
+    is_lazy = node.get("longest_interval_s", 0) > member.block_time_s
     config = {
         "listen": member.me["address"],
         "port": member.watch_port or 0,
@@ -68,7 +68,7 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
         "switch": link_path(member.config_dir, member.unit),
         "cluster": _describe_cluster(member),
         "is_lazy": is_lazy,
-        "waits_for_block": not (is_lazy or has_forced_inclusion(member) or node["block_time_s"] > _MAX_AWAITED_BLOCK_S),
+        "waits_for_block": not (is_lazy or has_forced_inclusion(member) or member.block_time_s > _MAX_AWAITED_BLOCK_S),
         "raft_logs": {
             "cluster": member.cluster["number"],
             "members": {each["node_id"]: each["raft_address"] for each in member.cluster["members"]},
@@ -106,8 +106,8 @@ def _is_sequencer_host(member: Member) -> bool:
 def has_forced_inclusion(member: Member) -> bool:
     """A new leader of such a chain first reads the DA layer, and each further leader would start over."""
     node = member.profile
-    of_sequencer = ((node.get("effective") or {}).get("da.forced_inclusion_namespace") or {}).get("value")
-    return bool(node.get("has_forced_inclusion", of_sequencer))
+    of_sequencer = (node.get("effective") or {}).get("da.forced_inclusion_namespace")
+    return bool(node.get("has_forced_inclusion", of_sequencer and of_sequencer["value"]))
 
 
 def _describe_cluster(member: Member) -> dict[str, t.Any] | None:

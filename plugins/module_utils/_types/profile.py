@@ -118,6 +118,12 @@ class Profile(t.TypedDict):
     problems: t.Sequence[Problem]
 
 
+class MemberProfile(Profile, total=False):
+    """The sequencer's profile, with the addresses and settings of one member."""
+
+    has_forced_inclusion: bool
+
+
 class EmptyProfile(t.TypedDict):
     """What roles get in place of the sequencer's profile if its host could not be read."""
 
