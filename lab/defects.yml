@@ -86,7 +86,7 @@
   reason: Any value but 0 turns a socket option on.
 - defect: "node.end_listeners: 1 -> 2"
   reason: A limit that is one second longer.
-- defect: "mode.restart_reason: * > started -> (* >= started)"
+- defect: "mode.pending_restart: * > started -> (* >= started)"
   reason: No two readings of a clock are that close.
 - defect: "program.parts: 4 -> 5"
   reason: Durations have one more decimal.
