@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Generator
 
 import pytest
@@ -14,6 +15,12 @@ LAB_TIMEOUT_S = 1800  # above that of one playbook run, whose error is more help
 EXTENDED_TIMEOUT_S = 7200
 # A skip that no installation can avoid: the test is meant for another node, release or kernel.
 EXPECTED_SKIP = "not applicable: "
+RECURSION_LIMIT = sys.getrecursionlimit()
+
+
+def pytest_runtest_setup() -> None:
+    # Importing eth-account raises the limit so far that a test of deeply nested JSON would crash the interpreter.
+    sys.setrecursionlimit(RECURSION_LIMIT)
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:

@@ -48,3 +48,9 @@ def test_a_timer_runs_during_every_test(tmp_path, directory, above_s):
         tmp_path, directory, [f"def test_it(): assert signal.getitimer(signal.ITIMER_REAL)[0] > {above_s}"]
     )
     assert done.returncode == 0, done.stdout
+
+
+def test_an_import_does_not_raise_the_recursion_limit_of_the_tests(tmp_path):
+    source = "import sys\nsys.setrecursionlimit(100_000)\ndef test_it(): assert sys.getrecursionlimit() < 100_000"
+    done = run_suite(tmp_path, "tests", [source])
+    assert done.returncode == 0, done.stdout
