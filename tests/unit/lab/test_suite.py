@@ -9,6 +9,7 @@ from __future__ import annotations
 import pytest
 
 from lab import suite
+from lab.settings import CHECKOUT
 
 MAKEFILE = """
 .SILENT:
@@ -40,3 +41,9 @@ def test_without_root_the_lab_is_skipped_which_fails_only_in_ci(run, monkeypatch
     code, tail = run("--if-lab", "migration", "unit")
     assert code == expected and "as root" in tail and "7 passed, 1 skipped" in tail
     assert tail.endswith("WITHOUT migration.") is not bool(ci)
+
+
+def test_every_slow_test_exists():
+    directory = CHECKOUT / "tests" / "unit"
+    paths = [line for line in (directory / "slow.txt").read_text().splitlines() if line[:1].isalpha()]
+    assert paths and [path for path in paths if not (directory / path).exists()] == []
