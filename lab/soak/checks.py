@@ -20,6 +20,7 @@ HELD_S = 3.0
 _MAX_WAIT_S = 35.0
 """The proxy responds within 28 s."""
 _MAX_SILENT_OUTAGE_S = 60.0
+_HOLDING_FILES = 100
 _MAX_SILENTLY_UNSERVED_S = 120.0
 _CLIENT_ALERTS = ("EvnodeNoBlock", "EvnodeNoQuorum", "EvnodeProxyNotServing")
 """Any other alert may be left over from an earlier fault, and does not tell the operator that clients are affected."""
@@ -102,10 +103,19 @@ def _find_growth(record: Record) -> Iterator[str]:
             continue
         third = math.ceil(len(samples) / 3)
         for name, noise in (("memory_kib", _MEMORY_NOISE_KIB), ("files", _FILES_NOISE)):
-            values = [getattr(sample, name) for sample in samples]
+            values = [getattr(sample, name) for sample in _without_held_requests(samples)]
             first, last = statistics.median(values[:third]), statistics.median(values[-third:])
             if last > first + noise:
                 yield f"{name} of {service} grew from {first:.0f} to {last:.0f}"
+
+
+def _without_held_requests(samples: list[Usage]) -> Iterator[Usage]:
+    """Subtract the memory that a proxy took while it held many requests. It keeps their buffers for the next time."""
+    idle_files, buffers_kib = min(sample.files for sample in samples), 0
+    for before, sample in itertools.pairwise([samples[0], *samples]):
+        if sample.service.startswith("proxy") and max(before.files, sample.files) > idle_files + _HOLDING_FILES:
+            buffers_kib += sample.memory_kib - before.memory_kib
+        yield sample._replace(memory_kib=sample.memory_kib - buffers_kib)
 
 
 def _since(record: Record, at: float) -> str:

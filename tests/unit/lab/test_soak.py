@@ -115,3 +115,10 @@ def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_r
         "| kill of the leader | 2 | 3.0 s | 4.0 s | 3.5 s | 0 | 1 |",
         "| migration | 1 | 1.0 s | 1.0 s | 6.0 s | 1 | 0 |",
     ]
+
+
+@pytest.mark.parametrize(("files", "is_leak"), [(300, False), (17, True)])
+def test_a_proxy_may_grow_only_while_it_holds_requests(files, is_leak):
+    steps = [(9000, 17)] * 150 + [(12000, files)] + [(16000, 17)] * 49
+    samples = [Usage(number * 10, "proxy on node-1", 1, *step) for number, step in enumerate(steps)]
+    assert bool(find_problems(Record(False, [KILL], usage=samples))) is is_leak
