@@ -81,7 +81,7 @@ def examine_start(condition: str, across: bool) -> tuple[SearchResult[Any], floa
 def report(title: object, result: SearchResult[Any], seconds: float = 0.0, *, is_safe: bool, traces: bool) -> bool:
     """Print the result of a search, and return whether it is as expected: an unsafe rule must have a counterexample."""
     is_expected = result.complete if is_safe else bool(result.broken)
-    lines = [f"{'ok' if is_expected else 'FAILED'}  {title}: {result.states} states, {seconds:.0f} s"]
+    lines = [f"{'ok' if is_expected else 'FAILED'}  {title} ({result.states} states, {seconds:.0f} s)"]
     if not is_safe:
         lines.append(f"    unsafe on purpose; {'a' if result.broken else 'no'} counterexample was found")
     elif result.complete:
