@@ -89,6 +89,8 @@ def test_installed_collection_has_the_same_plan_as_the_checkout(
     del from_tarball.environment["ANSIBLE_CONFIG"]
     from_tarball.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
     from_tarball.environment["ANSIBLE_CALLBACKS_ENABLED"] = "evnode.sequencer_ha.report"
+    # The order of the members is part of the fingerprint.
+    shutil.copy(workflow.directory / "inventory" / "hosts.yml", from_tarball.inventory)
     outcome = from_tarball.run_tags("preflight,plan")
     report = from_tarball.report()
     assert report["plan"]["fingerprint"] == workflow.artifacts["evnode_approved_plan"]
