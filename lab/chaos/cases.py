@@ -42,7 +42,14 @@ PREPARING = [
             "Write the member's evnode.yaml and command line",
         )
     ),
-    Trigger("staged", "Add the systemd drop-in to the sequencer's unit (no restart)", TASK),
+    *(
+        Trigger("staged", task, TASK)
+        for task in (
+            "Start the guard and the watch service",
+            "Test and install the Raft firewall",
+            "Add the systemd drop-in to the sequencer's unit (no restart)",
+        )
+    ),
     *_triggers("staged", node_1=("sealing", "sealed"), node_2=("sealing", "sealed")),
 ]
 COPYING = [

@@ -29,9 +29,10 @@ from lab import chain, delay, fleet, full_node, machine, network, slow_disk
 from lab.chaos.runner import ChaosRunner, repeat
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Host, Settings
-from lab.shell import wait_for
+from lab.shell import cache_until_resized, wait_for
 from lab.testkit import guard, history, ledger
 from lab.testkit.clients import follow_leader
+from lab.testkit.playbook import EXAMPLE_SETTINGS, TIMEOUT_S
 
 OUTPUT_DIR = CHECKOUT / "build" / "leaders"
 ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
@@ -75,14 +76,20 @@ class KillOptions(NamedTuple):
     """Whether a follower that has the block is also killed, and stands for election right after its restart."""
 
 
-def prepare(runner: ChaosRunner, block_ms: int = 1000, members: int = MEMBERS) -> None:
-    """Create a cluster with the shortest Raft timeouts that the collection ever sets, followed by a full node."""
+def prepare(runner: ChaosRunner, block_ms: int = 1000, members: int = MEMBERS, *, is_finalized: bool = True) -> None:
+    """Create a cluster with the shortest Raft timeouts that the collection ever sets, followed by a full node.
+
+    Without ``is_finalized``, the cluster is what a controller leaves behind that dies right after the commit.
+    """
     whole_lab = runner.lab
     fleet.down(whole_lab)
     chain.up(whole_lab, {"node.block_time": f"{block_ms}ms"})
     runner.lab = lab = dataclasses.replace(whole_lab, size=members)
     runner.members = lab.hosts
     fleet.write_inventory(lab)
+    if not is_finalized:
+        _migrate_until_commit(runner)
+        return
     unit = f"{lab.layout.unit}.service"
     migrated = runner.play("migration", "-e", "evnode_follow_timeout=0")
     if migrated.code != 0:
@@ -95,6 +102,20 @@ def prepare(runner: ChaosRunner, block_ms: int = 1000, members: int = MEMBERS) -
         raise LabError(f"the cluster did not get its settings: {outcome.errors()}")
     for host in whole_lab.hosts[members : members + 1]:
         full_node.start(lab, host, runner.controller)
+
+
+def _migrate_until_commit(runner: ChaosRunner) -> None:
+    lab, first = runner.lab, runner.lab.hosts[0]
+    read_events = cache_until_resized(history.journal_file(lab, first), lambda: history.events(lab, first))
+    with runner.controller.start("migration", ["-e", f"@{EXAMPLE_SETTINGS}"]) as run:
+
+        def find_wait() -> str | None:
+            if run.has_exited():
+                raise LabError(f"there is no cluster: {run.wait().errors()}")
+            return None if "committed" in read_events() else "no commit"
+
+        wait_for("the commit", find_wait, timeout=TIMEOUT_S, interval=0.01)
+    history.wait_for_height(lab, runner.all_blocks()[-1].height + 3)
 
 
 def kill_leader(
@@ -219,6 +240,11 @@ def main(argv: Sequence[str] | None = None) -> int:
     parser.add_argument("--members", type=int, choices=(3, 5), default=MEMBERS, help="5 needs LAB_HOSTS=5")
     parser.add_argument("--disk-ms", type=float, default=0, help="delay added to each fsync")
     parser.add_argument("--restarts", action="store_true", help="the next leader stands right after its own restart")
+    parser.add_argument(
+        "--unfinalized",
+        action="store_true",
+        help="use the example inventory, and kill the controller right after the commit; needs LAB_PACKAGES=haproxy",
+    )
     parser.add_argument("--seed", type=int, default=0)
     options = parser.parse_args(argv)
     rtts, rng = [float(word) for word in options.trips.split(",")], random.Random(options.seed)
@@ -228,7 +254,7 @@ def main(argv: Sequence[str] | None = None) -> int:
 
     def begin(runner: ChaosRunner) -> None:
         nonlocal blocks
-        prepare(runner, options.block_ms, options.members)
+        prepare(runner, options.block_ms, options.members, is_finalized=not options.unfinalized)
         blocks = ledger.Ledger(runner.lab)
         print_cpu_use(runner.lab)
 

@@ -27,6 +27,7 @@ from lab.settings import CHECKOUT, Settings
 
 # A migration takes under a minute on an idle machine, and seven minutes beside other labs and the unit tests.
 TIMEOUT_S = 1200.0
+EXAMPLE_SETTINGS = CHECKOUT / "inventory.example" / "group_vars" / "evnode_members.yml"
 
 _RECAP = re.compile(r"^(?P<host>\S+)\s*: (?P<counts>(?:\w+=\d+\s*)+)$", re.MULTILINE)
 

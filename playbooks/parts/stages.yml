@@ -342,6 +342,11 @@
         stage_left: >-
           Some members do not have their final Raft timeouts and peers yet. Fix the error above and run the same command
           again.
+    - name: "Skip: the Raft firewall was installed before the cutover"
+      ansible.builtin.meta: end_play
+      when: >-
+        ansible_play_hosts | map('extract', hostvars) | selectattr('raft_ports_prepared.is_restricted', 'defined')
+        | selectattr('raft_ports_prepared.is_restricted') | list | length == groups['evnode_members'] | length
     - name: Configure the Raft firewall
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml

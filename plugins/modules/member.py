@@ -48,6 +48,9 @@ options:
         if it is down or its running configuration is outdated, but not while another member is down or lagging.
       - V(services_installed) installs or upgrades the watch and guard services, and starts them unless they are
         disabled.
+      - V(guarded) installs and starts only the guard and the watch service. They leave a node without Raft alone.
+      - V(unguarded) removes the guard and the Raft firewall after an aborted cutover. Without O(watch_port), it also
+        removes the watch service.
       - V(fault_injected) injects O(fault) for ten seconds if this member is the leader. The host ends the fault by
         itself, even if the controller is lost.
       - V(leadership_transferred) transfers leadership to O(successor) if this member is the leader. This causes a
@@ -57,10 +60,11 @@ options:
       - V(firewall_read) changes nothing. It returns the source addresses that this member uses to connect to the
         others, and the addresses that may connect to its Raft port.
       - V(firewall_probing) makes this member connect repeatedly to the Raft ports of the other members, for up to ten
-        minutes, so that they can observe its source address.
+        minutes, so that they can observe its source address. It returns the result of V(firewall_read).
       - V(firewall_installed) restricts the Raft port, which has no authentication, to the members. The restriction
         persists after a reboot and after the host's firewall rules are replaced. The other members must be in state
         V(firewall_probing). If the restriction could lock out a member, the port stays open and the module warns.
+        Before a cutover, the rules are tested and installed, and the handover loads them.
       - V(firewall_extended) also allows the future members in O(addresses) to connect to the Raft port, if it is
         restricted.
       - V(firewall_removed) removes the restriction of the Raft port, and everything that would reapply it.
@@ -84,6 +88,8 @@ options:
       - data_moved
       - joined
       - services_installed
+      - guarded
+      - unguarded
       - fault_injected
       - leadership_transferred
       - leading
@@ -199,7 +205,9 @@ options:
     type: bool
     default: false
   keep_running_guard:
-    description: With O(state=services_installed), change nothing if the guard is running, and return RV(is_outdated).
+    description:
+      - With O(state=services_installed) and a running guard, change nothing if a running service would be restarted,
+        and return RV(is_outdated).
     type: bool
     default: false
 """
@@ -264,6 +272,10 @@ accepted:
       restricted.
   returned: if O(state=firewall_read)
   type: dict
+is_restricted:
+  description: Whether the Raft port is closed to other hosts and to local accounts.
+  returned: if O(state=firewall_installed)
+  type: bool
 is_member:
   description: Whether this host is a member of a cluster.
   returned: if O(state=firewall_read)

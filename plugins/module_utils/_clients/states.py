@@ -28,7 +28,7 @@ class Request(t.NamedTuple):
     client_unit: str
     reserved_ports: t.Sequence[int]
     endpoints: t.Sequence[t.Mapping[str, t.Any]]
-    is_finalized: bool
+    has_cluster: bool
     running: t.Sequence[str]
     proxy: ProxySpec | None
     host: ProxyHost | None
@@ -62,8 +62,8 @@ def set_peers(request: Request) -> dict[str, t.Any]:
 
 def serve_leader(request: Request) -> dict[str, t.Any]:
     member, check = request.member, request.check
-    if member.watch_port or request.is_finalized or read_proxy(member.unit):
-        return {"changes": member_services.install_watch(member, is_passive=not request.is_finalized, check=check)}
+    if member.watch_port or request.has_cluster or read_proxy(member.unit):
+        return {"changes": member_services.install_watch(member, check=check)}
     return {"changes": member_services.remove(member, check=check)}
 
 

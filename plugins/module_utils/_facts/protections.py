@@ -17,7 +17,7 @@ from .._system.as_account import Account
 from .._system.duties import read_failed_duties
 from .._system.files import read_bytes, read_link
 from .._system.nftables import table_name
-from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.paths import CONFIG_DIR, STATE_DIR, raft_firewall_name
 from .._system.playbook import playbook_command
 from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
@@ -102,7 +102,7 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
             "migrate",
         )
     if "reject" not in run(["nft", "list", "table", "inet", raft_table(unit)]).stdout:
-        timer = f"evnode-raft-port-{unit}.timer"
+        timer = f"{raft_firewall_name(unit)}.timer"
         return Problem(
             "its nftables rules are not loaded", f"check that {timer} is active, which reloads them within 30 s"
         )
@@ -146,7 +146,7 @@ def _service_problem(service: str, run: Runner, *, may_be_disabled: bool = False
     state = systemd.show(service, ["LoadState", "ActiveState", "UnitFileState"], run=run)
     if may_be_disabled and state.get("UnitFileState") in ("disabled", "masked"):
         return None
-    # The services are installed at the end of a migration.
+    # Earlier releases installed the services at the end of a migration.
     if state.get("LoadState") not in ("loaded", "masked") or state.get("ActiveState") == "active":
         return None
     return Problem(

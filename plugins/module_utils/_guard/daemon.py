@@ -54,6 +54,10 @@ def main(arguments: t.Sequence[str]) -> int:
             watchdog.run_once(name, poll)
             SYSTEM_CLOCK.sleep(interval_s)
 
+    def once_in_use(poll: t.Callable[[], None]) -> t.Callable[[], None]:
+        """The guard starts before the cutover, which kills any process that has the block store open at its commit."""
+        return lambda: None if log.is_unused else poll()
+
     def check_process() -> None:
         os.utime(config.directory)
         with watchdog.errors.catch("shutdown check"):
@@ -65,12 +69,12 @@ def main(arguments: t.Sequence[str]) -> int:
     for loop in (
         ("early start", lambda: early_start.poll(config), early_start.POLL_INTERVAL_S),
         ("Raft log check", log_check.poll, raft_log_check.POLL_INTERVAL_S),
-        ("role check", role.poll, follower_role.POLL_INTERVAL_S),
+        ("role check", once_in_use(role.poll), follower_role.POLL_INTERVAL_S),
         ("successor check", successors.poll, successor.POLL_INTERVAL_S),
         ("process check", check_process, hung_shutdown.POLL_INTERVAL_S),
         ("Raft port check", raft_monitor.poll, silent_raft.POLL_INTERVAL_S),
         ("former leader check", deposed.poll, deposed_leader.POLL_INTERVAL_S),
-        ("store flush", flush.poll, flush.interval_s),
+        ("store flush", once_in_use(flush.poll), flush.interval_s),
     ):
         threading.Thread(target=poll_forever, args=loop, daemon=True).start()
     watchdog.start()

@@ -46,6 +46,8 @@ _KILL_MARGIN, _MIN_KILL_MARGIN_S = 0.2, 0.06
 """How long before its first possible block the node is killed, in the same two units."""
 _FOLLOWER_START_S = 0.6
 """How long after an election a member that had no role is a follower. Until then it could not add a missing block."""
+_FIRST_BLOCK_INDEX = 3
+"""The lowest Raft index of a block: the membership and the first leader's own entry come before it."""
 _RECORD = "ended.json"
 
 logger = logging.getLogger(__name__)
@@ -127,7 +129,11 @@ class LeaderCheck:
     def _begin_term(self, number: int) -> _Term:
         node = NodeQueries(self._config, number, self._node, self._submit, self._clock)
         idle_at = self._read_at + _NODE_CHECK_DELAY_S
-        return _Term(number, self._read_at, self._polled_at, idle_at, node, is_done=not number)
+        if self._log.is_unused:
+            # The runtime directory may be that of the previous cluster, whose terms had the same numbers.
+            for name in (CLEARED_TERM, PRODUCING_TERM):
+                publish_height(self._config.directory, name, 0)
+        return _Term(number, self._read_at, self._polled_at, idle_at, node, is_done=not number or self._log.is_unused)
 
     def _check_term(self) -> bool:
         """Take the next step for a term that has no block yet. Return whether its check is done."""
@@ -158,7 +164,7 @@ class LeaderCheck:
                 is_node_check_done=height is not None and self._is_node_check_done(),
                 is_last_moment=self._is_last_moment(),
                 is_transfer_requested=term.is_transfer_requested,
-                has_intervened=lacks_block is None and self._has_intervened(),
+                has_intervened=lacks_block is None and (self._is_first_leader() or self._has_intervened()),
             )
         )
         if step is Step.WAIT:
@@ -181,6 +187,10 @@ class LeaderCheck:
         """Let this term's leader stay. Return True, because its check is done."""
         self._term.is_clearance_pending = True
         return True
+
+    def _is_first_leader(self) -> bool:
+        """Return whether the log is too short for a block of an earlier term. No successor could lead then."""
+        return self._log.tail.first_index <= _FIRST_BLOCK_INDEX
 
     def _is_node_check_done(self) -> bool:
         wait_s = max(_NODE_CHECK_DONE * self._config.block_time_s, _MIN_NODE_CHECK_S)

@@ -65,6 +65,11 @@ class LogReader:
         return self._summary.find_required_height(self._snapshot)
 
     @property
+    def is_unused(self) -> bool:
+        """Whether Raft has only the membership that the seal wrote, so that the node may still run without Raft."""
+        return self.tail.last_index == 1 and not self.tail.height and not self._snapshot.height
+
+    @property
     def error(self) -> str | None:
         """Why Raft may have a higher block than ``required_height``."""
         return self._summary.error or self._snapshot_error

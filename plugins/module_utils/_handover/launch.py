@@ -18,6 +18,7 @@ from .._system import files as _files
 from .._system import journal, systemd, unit_writer
 from .._system.errors import HaError
 from .._system.packed import pack
+from .._system.paths import raft_firewall_name
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command
@@ -52,12 +53,14 @@ def restore_script(settings: Settings) -> str:
 
 def unit_text(settings: Settings, python: str) -> str:
     """Return the handover's unit. It restarts after a reboot, until the outcome is known and it is removed."""
+    # The Raft firewall is loaded before the node's first start as a member, and adds nothing to the downtime.
+    needed = unit_writer.Units(["network-online.target", f"{raft_firewall_name(settings.unit)}.service"])
     return unit_writer.unit(
         {
             "Unit": [
                 ("Description", f"Cutover or rollback of {settings.unit} (run {settings.run})"),
-                ("Wants", "network-online.target"),
-                ("After", "network-online.target"),
+                ("Wants", needed),
+                ("After", needed),
                 ("StartLimitIntervalSec", "0"),
             ],
             "Service": [

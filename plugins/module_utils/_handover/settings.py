@@ -15,11 +15,19 @@ import typing as t
 
 from .._system import files
 from .._system.nftables import intake_table
-from .._system.paths import CONFIG_DIR, RECEIPT, RUNTIME_DIR, STATE_DIR, UNITS, fence_path, handover_unit
+from .._system.paths import (
+    CONFIG_DIR,
+    HANDOVER_FOLDER,
+    RECEIPT,
+    RUNTIME_DIR,
+    STATE_DIR,
+    UNITS,
+    fence_path,
+    handover_unit,
+)
 from .._system.trusted_path import TrustedPath, join
 from .protocol import CLUSTER, SINGLE, Limits, Plan
 
-FOLDER = "handover"
 WATCHDOG = 15
 """Seconds without a watchdog notification after which systemd kills the process."""
 MIN_BLOCK_WAIT_S = 1.0
@@ -158,7 +166,7 @@ class Settings:
     @property
     def folder(self) -> TrustedPath:
         """The root-only directory with the code, settings, key and record. It is removed after the handover."""
-        return join(self.state, FOLDER)
+        return join(self.state, HANDOVER_FOLDER)
 
     @property
     def receipt(self) -> TrustedPath:
@@ -190,7 +198,7 @@ class Settings:
 
 def under_way(state: TrustedPath) -> Settings | None:
     """Return the settings of the handover that is still in this state directory, or None."""
-    data = files.read_bytes(join(state, FOLDER, "settings.json"))
+    data = files.read_bytes(join(state, HANDOVER_FOLDER, "settings.json"))
     return Settings.load(json.loads(data)) if data else None
 
 

@@ -14,6 +14,7 @@ from __future__ import annotations
 import contextlib
 import functools
 import os
+import socket
 import typing as t
 
 from .._facts.protections import RERUN, raft_accounts_table
@@ -22,8 +23,9 @@ from .._node.raft_probe import RaftProbeError, query_member
 from .._system import files, systemd, unit_writer
 from .._system.as_account import NOBODY, as_account, user_entry
 from .._system.errors import HaError
+from .._system.host_port import host_of, port_number
 from .._system.nftables import address_sets, chain_script, delete_table, delete_table_command, load_rules, table_script
-from .._system.paths import MARK
+from .._system.paths import MARK, handover_directory
 from .._system.process import run as _run
 from .._system.service_names import GUARD, WATCH, service_unit, watch_user
 from .._system.trust import user_name
@@ -39,11 +41,11 @@ if t.TYPE_CHECKING:
 _UNDO_DELAY_S = 90
 _QUERY_TIMEOUT_S = 3.0
 _DYNAMIC_UIDS = range(61184, 65520)  # systemd.exec(5), DynamicUser=
-# Restores the table. Removes it instead if the host has left its cluster, or if it would lock out a unit whose UID has
-# changed. Arguments: the table, the mode link, the rules file, the allowed UIDs as a pattern, and the units.
+# Restores the table. Removes it instead if the host is in no cluster and no handover, or if it would lock out a unit
+# whose UID has changed. The allowed UIDs are a pattern, and the remaining arguments are the units.
 _RESTORE_SCRIPT = (
-    'table=$1 link=$2 rules=$3 uids=$4; shift 4; [ -e "$rules" ] || exit 0; '
-    '[ "$(readlink "$link")" != raft ] || '
+    'table=$1 link=$2 rules=$3 handover=$4 uids=$5; shift 5; [ -e "$rules" ] || exit 0; '
+    '{ [ "$(readlink "$link")" != raft ] && [ ! -d "$handover" ]; } || '
     'systemctl show --property=UID --value -- "$@" | grep -xE "[0-9]+" | grep -qvxE "$uids" && '
     '{ nft delete table inet "$table" 2>/dev/null; exit 0; }; '
     'nft list table inet "$table" 2>/dev/null | grep -q reject || exec nft -f "$rules"'
@@ -76,7 +78,7 @@ def is_current(port: RaftPort, me: Peer, rules: Rules, *, run: Runner = _run) ->
 
 
 def restrict(
-    port: RaftPort, me: Peer, rules: Rules, *, check: bool = False, run: Runner = _run
+    port: RaftPort, me: Peer, rules: Rules, *, check: bool = False, has_cluster: bool = True, run: Runner = _run
 ) -> tuple[list[str], str | None]:
     """Test and install the rules. Return the changes, and a warning if every local account can still connect."""
     if is_current(port, me, rules, run=run):
@@ -88,7 +90,7 @@ def restrict(
     try:
         removed = remove(port, run=run)
         uids = find_allowed_uids(port.unit, run=run)
-        _test_rules(port, me, rules, uids, run)
+        _test_rules(port, me, rules, uids, has_cluster, run)
         _install(port, _render_files(port, me, rules, uids), run)
         systemd.stop(f"{_undo_unit(port)}.timer", run=run)
     except HaError as exc:
@@ -133,16 +135,18 @@ def _no_fixed_account(unit: str, service: str) -> HaError:
     return HaError(f"{service} does not run as an account with a fixed UID. {remedy}")
 
 
-def _test_rules(port: RaftPort, me: Peer, rules: Rules, uids: Sequence[int], run: Runner) -> None:
+def _test_rules(port: RaftPort, me: Peer, rules: Rules, uids: Sequence[int], has_cluster: bool, run: Runner) -> None:
     """Load the rules, and raise HaError if they block an account. A timer removes them unless it is stopped."""
+    # Before the cutover, each host listens only during its own test, and does not respond.
+    find_error = _find_query_error if has_cluster else _find_connect_error
     # A member that is down proves nothing. This node has to answer, because the rules also apply to its listener.
-    if error := _find_query_error([me.raft_address]):
+    if error := find_error([me.raft_address]):
         raise HaError(f"the rules cannot be tested, because {error}")
-    others = [peer.raft_address for peer in rules.members if not _find_query_error([peer.raft_address])]
+    others = [peer.raft_address for peer in rules.members if has_cluster and not find_error([peer.raft_address])]
     systemd.stop(f"{_undo_unit(port)}.timer", run=run)  # left by a killed run
     systemd.run_after(_undo_unit(port), _UNDO_DELAY_S, delete_table_command(raft_accounts_table(port.unit)), run=run)
     load_rules(_nft_script(port, me, rules, uids), run=run)
-    query_all = functools.partial(_find_query_error, [me.raft_address, *others])
+    query_all = functools.partial(find_error, [me.raft_address, *others])
     for uid in uids:
         if error := as_account(NOBODY._replace(uid=uid), query_all):
             raise HaError(f"the rules were removed again, because a test as {user_name(uid)} failed: {error}")
@@ -154,6 +158,15 @@ def _find_query_error(addresses: Sequence[str]) -> str | None:
             query_member(address, timeout=_QUERY_TIMEOUT_S)
     except RaftProbeError as exc:
         return exc.message
+    return None
+
+
+def _find_connect_error(addresses: Sequence[str]) -> str | None:
+    for address in addresses:
+        try:
+            socket.create_connection((host_of(address), port_number(address)), _QUERY_TIMEOUT_S).close()
+        except OSError as exc:
+            return f"no connection to {address} is possible: {exc}"
     return None
 
 
@@ -204,6 +217,7 @@ def _nft_script(port: RaftPort, me: Peer, rules: Rules, uids: Sequence[int]) -> 
 def _render_files(port: RaftPort, me: Peer, rules: Rules, uids: Sequence[int]) -> dict[TrustedPath, str]:
     """Return the rules, and a drop-in with which the service of the Raft firewall restores them, by path."""
     arguments = [raft_accounts_table(port.unit), link_path(port.config_dir, port.unit), _rules_path(port)]
+    arguments.append(handover_directory(port.unit))
     command = ["/bin/sh", "-c", _RESTORE_SCRIPT, "sh", *arguments, "|".join(map(str, uids)), *_services(port.unit)]
     drop_in = unit_writer.unit({"Service": [("ExecStart", unit_writer.Command(command))]}, comments=[MARK])
     return {_drop_in_path(port): drop_in, _rules_path(port): _nft_script(port, me, rules, uids)}

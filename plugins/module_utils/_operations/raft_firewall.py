@@ -6,6 +6,8 @@
 
 A rule that blocks a member can cost the quorum. So the rules are loaded only after every other member has connected
 from the address that they accept, and are removed again unless each member can still connect afterwards.
+
+The rules are loaded only on a member and during a handover, so an aborted cutover leaves no port closed.
 """
 
 from __future__ import annotations
@@ -15,6 +17,7 @@ import json
 import os
 import socket
 import sys
+import threading
 import typing as t
 
 from .._facts.protections import nft_problem
@@ -25,7 +28,7 @@ from .._system import systemd, unit_writer
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.nftables import address_sets, delete_table, delete_table_command, load_rules, replace_table_script
-from .._system.paths import MARK, connection_test_unit
+from .._system.paths import MARK, connection_test_unit, handover_directory
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, PROC, tcp_sockets
 from .._system.trusted_path import TrustedPath, join
@@ -35,7 +38,7 @@ from . import raft_accounts
 from .raft_port import Peer, RaftPort, Rules
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Sequence
+    from collections.abc import Iterable, Iterator, Sequence
 
     from .._member.member import Member
     from .._system.process import Runner
@@ -47,10 +50,13 @@ _UNDO_DELAY_S = 90
 """Seconds after which a timer opens the port again if this process has died meanwhile."""
 _RESTORE_INTERVAL_S = 30
 _TEST_CONNECTIONS_TIMEOUT_S = 600
-# Restores the table if another tool has removed it, and removes it from a host that has left its cluster.
+_HELD_CONNECTIONS = 100
+# Restores the table if another tool has removed it, and removes it from a host that is in no cluster and no handover.
 _RESTORE_SCRIPT = (
-    '[ "$(readlink "$2")" = raft ] || { nft delete table inet "$1" 2>/dev/null; exit 0; }; '
-    'nft list table inet "$1" 2>/dev/null | grep -q reject || exec nft -f "$3"'
+    "table=$1 link=$2 rules=$3 handover=$4; "
+    '[ "$(readlink "$link")" = raft ] || [ -d "$handover" ] || '
+    '{ nft delete table inet "$table" 2>/dev/null; exit 0; }; '
+    'nft list table inet "$table" 2>/dev/null | grep -q reject || exec nft -f "$rules"'
 )
 # Connects as Raft does, from the address that the kernel chooses, and sends nothing.
 _CONNECT_SCRIPT = """
@@ -142,20 +148,45 @@ def start_test_connections(port: RaftPort, peers: Iterable[Peer], *, run: Runner
     )
 
 
+@contextlib.contextmanager
+def listen_in_place_of_node(me: Peer) -> Iterator[None]:
+    """Let test connections arrive before the cluster exists. The handover reports a port that is in use."""
+    family = socket.AF_INET6 if ":" in me.host else socket.AF_INET
+    with contextlib.ExitStack() as stack:
+        with contextlib.suppress(OSError):
+            server = stack.enter_context(socket.create_server((me.host, me.port), family=family))
+            stack.callback(server.shutdown, socket.SHUT_RDWR)  # ends the thread
+            threading.Thread(target=_accept_connections, args=(server,), daemon=True).start()
+        yield
+
+
+def _accept_connections(server: socket.socket) -> None:
+    """Keep the newest connections open, so that they are seen. A full backlog would fail the test."""
+    held: list[socket.socket] = []
+    with contextlib.suppress(OSError):
+        while True:
+            held.append(server.accept()[0])
+            if len(held) > _HELD_CONNECTIONS:
+                held.pop(0).close()
+    for connection in held:
+        connection.close()
+
+
 def close_port(
     port: RaftPort,
     me: Peer,
     peers: Sequence[Peer],
     *,
     check: bool = False,
+    has_cluster: bool = True,
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
     proc: TrustedPath = PROC,
 ) -> CloseResult:
     """Restrict this member's Raft port to the peers, which must be running ``start_test_connections``."""
     number = me.port
-    before = installed_rules(port, run=run)
-    known = {peer.name: peer.sources for peer in before.members} if before else {}
+    before, recorded = installed_rules(port, run=run), _read_rules(port)
+    known = {peer.name: peer.sources for peer in recorded.members} if recorded else {}
     # An unreachable member keeps its recorded addresses.
     peers = [peer._replace(sources=peer.sources or known.get(peer.name, ())) for peer in peers]
     rules = Rules(number, peers)
@@ -163,7 +194,7 @@ def close_port(
         return CloseResult()
     if problem := nft_problem(run):
         # Outdated rules would lock new members out as soon as nft works again.
-        removed = open_port(port, check=check, run=run) if before else []
+        removed = open_port(port, check=check, run=run) if recorded else []
         return CloseResult(removed, _open_port_warning(me, problem.reason, problem.remedy))
     unknown = ", ".join(peer.name for peer in peers if not peer.sources)
     if unknown:
@@ -177,7 +208,9 @@ def close_port(
     try:
         removed = open_port(port, run=run)
         missing = _wait_for_connections(number, peers, set(), clock, proc)
-        error = f"no connection arrived from {missing}" if missing else _test_rules(port, me, rules, run, clock, proc)
+        error = f"no connection arrived from {missing}" if missing else _test_rules(port, rules, run, clock, proc)
+        if not error and has_cluster:
+            error = _wait_for_replication(me, rules, clock)
         if not error:
             _install(port, rules, run)
             systemd.stop(f"{_undo_unit(port)}.timer", run=run)
@@ -190,26 +223,31 @@ def close_port(
     return CloseResult(removed, _open_port_warning(me, error))
 
 
-def restrict_accounts(port: RaftPort, me: Peer, *, check: bool = False, run: Runner = _run) -> CloseResult:
+def restrict_accounts(
+    port: RaftPort, me: Peer, *, check: bool = False, has_cluster: bool = True, run: Runner = _run
+) -> CloseResult:
     """Close the Raft ports to the other accounts of this host, if its port is closed to other hosts."""
     rules = _read_rules(port)
     if rules is None:
         return CloseResult()
     # During a membership change, ``me`` already has the port of the next cluster.
     me = me._replace(raft_address=join_address(me.host, str(rules.port)))
-    changes, warning = raft_accounts.restrict(port, me, rules, check=check, run=run)
+    changes, warning = raft_accounts.restrict(port, me, rules, check=check, has_cluster=has_cluster, run=run)
     return CloseResult(changes, warning or "")
 
 
-def _test_rules(port: RaftPort, me: Peer, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
+def _test_rules(port: RaftPort, rules: Rules, run: Runner, clock: Clock, proc: TrustedPath) -> str:
     """Load the rules, and return what they have broken, empty if nothing. A timer removes them unless it is stopped."""
     systemd.stop(f"{_undo_unit(port)}.timer", run=run)  # left by a killed run
     systemd.run_after(_undo_unit(port), _UNDO_DELAY_S, delete_table_command(port.table), run=run)
     earlier = {(sock.peer_ip, sock.peer_port) for sock in _connections(rules.port, proc)}
     load_rules(_nft_script(port, rules), run=run)
     missing = _wait_for_connections(rules.port, rules.members, earlier, clock, proc)
-    if missing:
-        return f"no connection arrived from {missing} with the firewall rules in place"
+    return f"no connection arrived from {missing} with the firewall rules in place" if missing else ""
+
+
+def _wait_for_replication(me: Peer, rules: Rules, clock: Clock) -> str:
+    """Return why this member no longer gets the Raft log, empty if it does."""
 
     def describe_lag() -> str:
         try:
@@ -318,6 +356,7 @@ def _render_files(port: RaftPort, rules: Rules) -> dict[TrustedPath, str]:
         port.table,
         link_path(port.config_dir, port.unit),
         port.rules_path,
+        handover_directory(port.unit),
     ]
     service = unit_writer.unit(
         {

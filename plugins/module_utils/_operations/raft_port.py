@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 from .._facts.protections import raft_rules_path, raft_table
 from .._system.host_port import host_of, port_number
-from .._system.paths import CONFIG_DIR, UNITS
+from .._system.paths import CONFIG_DIR, UNITS, raft_firewall_name
 from .._system.trusted_path import TrustedPath, join
 
 
@@ -29,7 +29,7 @@ class RaftPort(t.NamedTuple):
     @property
     def name(self) -> str:
         """The name of the service and of the timer, without a suffix."""
-        return f"evnode-raft-port-{self.unit}"
+        return raft_firewall_name(self.unit)
 
     @property
     def timer(self) -> str:

@@ -10,6 +10,7 @@ Each function imports its own dependencies, because the host compiles every impo
 from __future__ import annotations
 
 import base64
+import contextlib
 import json
 import os
 import types
@@ -294,10 +295,24 @@ def install_services(member: Member, check: bool) -> StateResult:
     """Install the watch service, which listens on ``watch_port`` if that is set, and the guard service."""
     from .._services import member_services
 
-    is_kept = member.keep_running_guard and member_services.is_guard_active(member)
-    changes = member_services.install(member, check=check or is_kept)
-    returned = {"is_outdated": is_kept and bool(changes)}
-    return StateResult([] if is_kept else changes, returned=returned)
+    if member.keep_running_guard and member_services.is_guard_active(member) and member_services.needs_restart(member):
+        return StateResult([], returned={"is_outdated": True})
+    return StateResult(member_services.install(member, check=check), returned={"is_outdated": False})
+
+
+def install_guard(member: Member, check: bool) -> StateResult:
+    """Start the guard and the watch service before the node becomes a member."""
+    from .._services import member_services
+
+    return StateResult(member_services.install_guard(member, check=check))
+
+
+def remove_protections(member: Member, check: bool) -> StateResult:
+    """Remove the guard and the Raft firewall of a cluster that never started."""
+    from .._services import member_services
+
+    remove = member_services.remove_guard if member.watch_port else member_services.remove
+    return StateResult([*open_raft_port(member, check).changes, *remove(member, check=check)])
 
 
 def inject_fault(member: Member, check: bool) -> StateResult:
@@ -368,34 +383,34 @@ def start_test_connections(member: Member, check: bool) -> StateResult:
 
     if not check:
         raft_firewall.start_test_connections(_raft_port_of(member), raft_firewall.peers_of(member)[1])
-    return StateResult([])
+    return read_firewall(member, check)
 
 
 def close_raft_port(member: Member, check: bool) -> StateResult:
     """Restrict the Raft port to the other members, which must be running their test connections."""
     from . import raft_firewall
 
-    changes, warning = raft_firewall.close_port(_raft_port_of(member), *raft_firewall.peers_of(member), check=check)
-    return StateResult(changes, warnings=[warning]) if warning else _restrict_accounts(member, check, changes)
+    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
+    has_cluster = raft_firewall.is_member(port)
+    with contextlib.nullcontext() if has_cluster or check else raft_firewall.listen_in_place_of_node(me):
+        changes, warning = raft_firewall.close_port(port, me, peers, check=check, has_cluster=has_cluster)
+        if not warning:
+            more, warning = raft_firewall.restrict_accounts(port, me, check=check, has_cluster=has_cluster)
+            changes = [*changes, *more]
+    return StateResult(changes, returned={"is_restricted": not warning}, warnings=[warning] if warning else [])
 
 
 def admit_new_members(member: Member, check: bool) -> StateResult:
     """Allow hosts that are about to become members in the Raft firewall."""
     from . import raft_accounts, raft_firewall
 
-    port = _raft_port_of(member)
-    changes = raft_firewall.admit(port, raft_firewall.peers_of(member)[1], check=check)
+    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
+    changes = raft_firewall.admit(port, peers, check=check)
+    if not changes or not raft_accounts.is_installed(port):
+        return StateResult(changes)
     # The rules for accounts list the hosts whose connections this one may route.
-    if changes and raft_accounts.is_installed(port):
-        return _restrict_accounts(member, check, changes)
-    return StateResult(changes)
-
-
-def _restrict_accounts(member: Member, check: bool, earlier_changes: t.Sequence[str]) -> StateResult:
-    from .raft_firewall import peers_of, restrict_accounts
-
-    changes, warning = restrict_accounts(_raft_port_of(member), peers_of(member)[0], check=check)
-    return StateResult([*earlier_changes, *changes], warnings=[warning] if warning else [])
+    more, warning = raft_firewall.restrict_accounts(port, me, check=check)
+    return StateResult([*changes, *more], warnings=[warning] if warning else [])
 
 
 def open_raft_port(member: Member, check: bool) -> StateResult:
@@ -469,6 +484,8 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "data_moved": empty_data,
     "joined": join_cluster,
     "services_installed": install_services,
+    "guarded": install_guard,
+    "unguarded": remove_protections,
     "fault_injected": inject_fault,
     "leadership_transferred": give_up_leadership,
     "leading": check_leading,

@@ -58,6 +58,8 @@ class InstallResult(t.NamedTuple):
     changes: list[str]
     running: list[str]
     """The units that must be active now, which excludes those that the operator has turned off."""
+    restarted: list[str]
+    """The units that were active, and are restarted."""
 
 
 def locate_service(kind: str, member: Member) -> Service:
@@ -110,7 +112,7 @@ def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner =
     states = show_each([spec.service.name for spec in specs], ["ActiveState", "UnitFileState"], run=run)
     writes: dict[TrustedPath, bytes] = {}
     pending: dict[TrustedPath, bytes] = {}
-    changes, running, to_enable, to_restart = [], [], [], []
+    changes, running, to_enable, to_restart, active = [], [], [], [], []
     for (service, binary, unit_text), state in zip(specs, states):
         if state.get("UnitFileState") == "masked":
             continue
@@ -130,10 +132,11 @@ def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner =
         running.append(service.name)
         if service.pending in pending or not is_active:
             to_restart.append(service.name)
+            active += [service.name] if is_active else []
             to_enable += [service.name] if is_enabled else []
             changes += [] if changed else [f"start {service.name}"]
     if check:
-        return InstallResult(changes, running)
+        return InstallResult(changes, running, active)
     for path, data in {**pending, **writes}.items():
         files.write_atomic(path, data, mode=0o644)
     if to_enable:
@@ -143,7 +146,7 @@ def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner =
     if to_restart:
         systemd.restart(*to_restart, run=run)
     files.remove_files(pending)
-    return InstallResult(changes, running)
+    return InstallResult(changes, running, active)
 
 
 def remove_services(

@@ -16,9 +16,11 @@ from .._system import systemd
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK
 from . import da_monitor_service, gone_peer_service, guard_service, needrestart, repair_service, watch_service
-from .install import install_services, remove_services
+from .install import InstallResult, install_services, remove_services
 
 if t.TYPE_CHECKING:
+    from types import ModuleType
+
     from .._member.member import Member
     from .._system.process import Runner
     from .._system.wait import Clock
@@ -27,26 +29,44 @@ _OTHERS = (gone_peer_service, guard_service, repair_service, da_monitor_service)
 
 
 def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
-    """Install and start the services, wait until the watch service responds, and return the changes."""
-    watch = watch_service.build_spec(member, user=watch_service.ensure_account(member, check=check))
-    installed = install_services([watch, *(service.build_spec(member) for service in _OTHERS)], check=check, run=run)
-    is_predicted = check and installed.changes
-    if member.watch_port and watch_service.locate(member).name in installed.running and not is_predicted:
-        watch_service.wait_for_http(member, run, clock)
+    """Install and start all services, and return the changes."""
+    installed = _install_with_watch(member, _OTHERS, check, run, clock)
     return [*installed.changes, *needrestart.install(member, check=check)]
 
 
-def install_watch(member: Member, *, is_passive: bool, check: bool) -> list[str]:
+def install_watch(member: Member, *, check: bool) -> list[str]:
     """Install only the watch service, for its ``/leader``."""
-    user = watch_service.ensure_account(member, check=check)
-    installed = install_services([watch_service.build_spec(member, user=user, is_passive=is_passive)], check=check)
-    if member.watch_port and installed.running and not check:
-        watch_service.wait_for_http(member, _run, SYSTEM_CLOCK)
-    return installed.changes
+    return _install_with_watch(member, (), check, _run, SYSTEM_CLOCK).changes
+
+
+def install_guard(member: Member, *, check: bool) -> list[str]:
+    """Install the services that a cluster needs from its first block on. The Raft firewall needs both accounts."""
+    return _install_with_watch(member, (guard_service,), check, _run, SYSTEM_CLOCK).changes
+
+
+def _install_with_watch(
+    member: Member, others: t.Sequence[ModuleType], check: bool, run: Runner, clock: Clock
+) -> InstallResult:
+    """Install and start the services, and wait until the watch service responds."""
+    watch = watch_service.build_spec(member, user=watch_service.ensure_account(member, check=check))
+    installed = install_services([watch, *(service.build_spec(member) for service in others)], check=check, run=run)
+    is_predicted = check and installed.changes
+    if member.watch_port and watch_service.locate(member).name in installed.running and not is_predicted:
+        watch_service.wait_for_http(member, run, clock)
+    return installed
+
+
+def needs_restart(member: Member, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> bool:
+    """Return whether ``install`` would restart a running service."""
+    return bool(_install_with_watch(member, _OTHERS, True, run, clock).restarted)
 
 
 def is_guard_active(member: Member, *, run: Runner = _run) -> bool:
     return systemd.active_state(guard_service.locate(member).name, run=run) == "active"
+
+
+def remove_guard(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
+    return remove_services([guard_service.locate(member)], check=check, run=run)
 
 
 def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:

@@ -54,8 +54,7 @@ def ensure_account(member: Member, *, check: bool) -> str | None:
     return user
 
 
-def build_spec(member: Member, *, user: str | None = None, is_passive: bool = False) -> install.ServiceSpec:
-    """``is_passive``: the service only serves HTTP, because its cluster does not exist yet or is not finalized."""
+def build_spec(member: Member, *, user: str | None = None) -> install.ServiceSpec:
     service, node = locate(member), member.profile
     client = (node["execution"] or {}).get("eth_url")
     is_lazy = node.get("longest_interval_s", 0) > member.block_time_s
@@ -73,12 +72,9 @@ def build_spec(member: Member, *, user: str | None = None, is_passive: bool = Fa
             "cluster": member.cluster["number"],
             "members": {each["node_id"]: each["raft_address"] for each in member.cluster["members"]},
         },
+        "others": {other["name"]: other["raft_address"] for other in member.others},
+        "p2p_port": read_p2p_port(member.unit, member.config_dir),
     }
-    if is_passive:
-        config.update(cluster=None, raft_logs=None)
-    else:
-        config["others"] = {other["name"]: other["raft_address"] for other in member.others}
-        config["p2p_port"] = read_p2p_port(member.unit, member.config_dir)
     if not _is_sequencer_host(member):
         config["is_sequencer_host"] = False
     if (proxy := read_proxy(member.unit)) and proxy.watch_port != member.watch_port:

@@ -55,6 +55,7 @@ def is_managed_unit(path: TrustedPath) -> bool:
     return (read_bytes(path) or b"").startswith(MARK.encode())
 
 
+HANDOVER_FOLDER = "handover"
 RECEIPT = "handover-receipt.json"
 """The file with the outcome of the last handover in which a host took part."""
 
@@ -71,6 +72,16 @@ def variables_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedPa
 
 def handover_unit(unit: str) -> str:
     return f"evnode-handover-{unit}.service"
+
+
+def handover_directory(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
+    """Return the directory that exists from the start of a handover until its outcome is known."""
+    return join(state_dir, unit, HANDOVER_FOLDER)
+
+
+def raft_firewall_name(unit: str) -> str:
+    """Return the name, without a suffix, of the service and the timer that keep the Raft firewall loaded."""
+    return f"evnode-raft-port-{unit}"
 
 
 def lock_path(unit: str, run_dir: TrustedPath = RUNTIME_DIR) -> TrustedPath:

@@ -24,6 +24,7 @@ from .._system.daemon import Watchdog, start_logging
 from .._system.trusted_path import TrustedPath, from_unit
 from . import client_probe, fast_failover, gone_peers, reach_probe, stalled_leader
 from .admission import Admission
+from .arming import ArmedDuty
 from .config import WatchConfig
 from .http_server import HttpServer
 from .leader import TERM_POLL_INTERVAL_S, TermLog, has_early_clients
@@ -78,7 +79,8 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
         client = ExecutionClient(config.execution_rpc, timeout=_RPC_TIMEOUT_S) if config.execution_rpc else None
         node = NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S)
         successors = successor.Successors(cluster.others, config.port)
-        monitor = stalled_leader.StalledLeaderMonitor(
+        create_monitor = partial(
+            stalled_leader.StalledLeaderMonitor,
             cluster,
             node,
             client,
@@ -88,9 +90,11 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             admission=admission,
         )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
+        monitor = ArmedDuty(config, create_monitor)
         tasks.append(poll_forever("stalled leader check", monitor.poll, stalled_leader.POLL_INTERVAL_S))
         if config.raft_logs:
-            failover = fast_failover.FailoverMonitor(
+            create_failover = partial(
+                fast_failover.FailoverMonitor,
                 cluster.node_id,
                 config.raft_logs["members"],
                 cluster.block_time_s,
@@ -99,6 +103,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
                 logged_height=lambda: read_height(guard_directory(config.unit), LOGGED_HEIGHT),
                 is_lazy=config.is_lazy,
             )
+            failover = ArmedDuty(config, create_failover)
             tasks.append(poll_forever("failover check", failover.poll, fast_failover.POLL_INTERVAL_S))
     if config.raft_logs:
         tasks.append(poll_forever("term log", TermLog(config, config.raft_logs["cluster"]).poll, TERM_POLL_INTERVAL_S))

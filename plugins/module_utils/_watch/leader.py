@@ -40,8 +40,8 @@ def read_role(config: WatchConfig) -> Mode | None:
 
 def _ask_role(config: WatchConfig, timeout: float) -> Mode | None:
     mode, node = read_mode(config), NodeClient(config.rpc_address, timeout=timeout)
-    # A node without Raft logs a panic for each request for its role. A member may have lost its mode link.
-    if mode == Mode.RAFT or (not mode and config.raft_logs and _serves_raft(config)):
+    # A node without Raft logs a panic for each request for its role.
+    if is_member(config):
         return Mode.RAFT if (node.raft_node() or {}).get("is_leader") else None
     if mode == Mode.SINGLE or (not mode and config.is_sequencer_host):
         node.state()
@@ -51,6 +51,12 @@ def _ask_role(config: WatchConfig, timeout: float) -> Mode | None:
 
 def read_mode(config: WatchConfig) -> str:
     return os.path.basename(read_link(config.switch) or "")
+
+
+def is_member(config: WatchConfig) -> bool:
+    """Return whether the node runs with Raft. A member may have lost its mode link."""
+    mode = read_mode(config)
+    return mode == Mode.RAFT or (not mode and bool(config.raft_logs) and _serves_raft(config))
 
 
 def _serves_raft(config: WatchConfig) -> bool:
@@ -107,7 +113,7 @@ class LeaderRoute:
         except RaftProbeError:
             if self._is_guarded():
                 raise
-            term = 0  # after a membership change, this service has the old cluster's Raft port until ``finalize``
+            term = 0
         if term != self._term:
             self._term, self._seen_at_ns, self._is_ready = term, time.time_ns(), False
         if not self._is_ready and (self._is_ready_without_block(term) or self._has_produced(term)):
@@ -128,7 +134,6 @@ class LeaderRoute:
         return not has_no_leader(self._config.raft_address, member.node_id, timeout=_TIMEOUT_S)
 
     def _is_guarded(self) -> bool:
-        """Until ``finalize``, no guard watches this cluster."""
         return bool(self._config.raft_logs) and os.path.isdir(guard_directory(self._config.unit))
 
     def _is_ready_without_block(self, term: int) -> bool:

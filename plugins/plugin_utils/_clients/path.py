@@ -43,14 +43,14 @@ class ClientPathCheck(t.TypedDict):
 
 def build_request(run: Run) -> dict[str, t.Any]:
     """Return the option ``request`` of the module client_path for the task's host."""
-    proxy, peers, profile = plan_proxy(run), plan_peers(run), run.profiles.get(run.host)
+    proxy, peers = plan_proxy(run), plan_peers(run)
     is_unpeerable = peers is not None and "peer" not in read_hosts(run).get(run.host, {})
     return {
         "parts": [part for part in list_parts(run) if not (part == "peers" and is_unpeerable)],
         "client_unit": run.settings.get("evnode_execution_service").removesuffix(".service"),
         "reserved_ports": list(reserved_ports(run)),
         "endpoints": [endpoint for endpoint in _endpoints(run) if endpoint["name"] != run.host],
-        "is_finalized": bool(profile and profile["final"]) and run.chain["state"] != "single",
+        "has_cluster": run.chain["state"] != "single",
         "running": proxy.running,
         "proxy": proxy.spec,
         "host": read_hosts(run).get(run.host, {}).get("proxy"),

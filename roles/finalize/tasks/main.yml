@@ -61,7 +61,7 @@
     tasks_from: report.yml
   when: discovery_chain.state != 'single' and not ansible_check_mode
 
-- name: Install the watch and guard services
+- name: Install the remaining services
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
     tasks_from: services.yml

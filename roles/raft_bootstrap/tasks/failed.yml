@@ -4,6 +4,13 @@
     state: unmanaged
   when: raft_bootstrap_outcome.verdict == 'aborted' and evnode_is_sequencer and not evnode_node.provisioned
 
+- name: Remove the guard and the Raft firewall # noqa: ignore-errors
+  evnode.sequencer_ha.member:
+    state: unguarded
+    watch_port: "{{ evnode_http_port }}"
+  ignore_errors: true # neither affects a node without Raft, and the cause of the abort matters more
+  when: raft_bootstrap_outcome.verdict == 'aborted'
+
 - name: Roll back to the single sequencer
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.rollback

@@ -15,7 +15,20 @@
   evnode.sequencer_ha.member:
     state: sealed
 
-# Not before every member is ready: until then nothing is changed on the sequencer.
+# After the seal, so that the guard finds a Raft log in which nothing has happened.
+- name: Start the guard and the watch service
+  evnode.sequencer_ha.member:
+    state: guarded
+    watch_port: "{{ evnode_http_port }}"
+
+- name: Install the Raft firewall
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.raft_ports
+    tasks_from: before_cutover.yml
+    rolespec_validate: false
+  when: evnode_close_raft_ports | bool and discovery_chain.state != 'replace'
+
+# Not before every member is ready: until then the sequencer's unit is unchanged.
 - name: Add the systemd drop-in to the sequencer's unit (no restart)
   evnode.sequencer_ha.member:
     state: installed

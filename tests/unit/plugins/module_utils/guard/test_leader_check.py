@@ -29,7 +29,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_sto
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.module_utils.guard.fake_member import KILLED, PID, FakeMember
-from tests.unit.plugins.module_utils.raft_log import block, entry, write_snapshot, write_vote
+from tests.unit.plugins.module_utils.raft_log import block, entry, log_of, write_snapshot, write_vote
 
 KILLED_AT_LAST_MOMENT = [(0.85, KILLED), (0.85, "node-2:1 asked")]
 QUORUM = {"node-2:1": 4, "node-3:1": 4}
@@ -596,3 +596,44 @@ def test_other_services_can_read_the_files_of_the_guard(unreadable):
     unreadable.elect()
     names = LOGGED_HEIGHT, HAS_LED, "ended.json"
     assert {(unreadable.directory / name).stat().st_mode & 0o777 for name in names} == {0o644}
+
+
+# Before and during the cutover
+
+
+@pytest.fixture
+def sealed(member):
+    """A host whose Raft log has only the membership."""
+    member.earlier, member.term, member.others = [], 1, dict(QUORUM)
+    member.log.write_bytes(log_of([entry(5, term=1)], transaction=9))
+    member.start()
+    return member
+
+
+def test_a_node_whose_cluster_has_not_started_is_not_queried(sealed):
+    """A node without Raft logs a panic for each request for its role."""
+    assert (sealed.run(), sealed.rpc_queries, sealed.pre_votes, sealed.searches) == ([], 0, 0, 0)
+
+
+def test_the_terms_of_the_previous_cluster_do_not_admit_the_first_leader(sealed):
+    for name in (CLEARED_TERM, PRODUCING_TERM):
+        (sealed.directory / name).write_text("2")
+    sealed.run()
+    assert [read_height(str(sealed.directory), name) for name in (CLEARED_TERM, PRODUCING_TERM)] == [0, 0]
+
+
+@pytest.mark.parametrize("rpc_error", [None, TIMEOUT])
+def test_the_first_leader_is_left_alone(sealed, rpc_error, caplog):
+    sealed.run()
+    sealed.term, sealed.leader, sealed.rpc_error = 2, "node-1", rpc_error
+    write_vote(sealed.directory, 2, "node-1:1")
+    sealed.log.write_bytes(log_of([entry(5, term=1), entry(1, term=2)], transaction=10))
+    assert sealed.run() == [] == caplog.messages
+    assert read_height(str(sealed.directory), CLEARED_TERM) == 2
+
+
+@pytest.mark.parametrize(("entries", "events"), [(2, []), (3, [(0.5, "node-2:1 asked")])])
+def test_an_unreadable_log_causes_no_transfer_until_it_can_have_a_block(unreadable, entries, events):
+    unreadable.earlier = unreadable.earlier[:entries]
+    assert unreadable.elect() == events
+    assert unguarded_height(unreadable) == (0 if events else 205)

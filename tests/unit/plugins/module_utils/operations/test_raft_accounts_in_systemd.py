@@ -121,6 +121,21 @@ def test_only_the_accounts_of_the_chain_use_the_port(private_systemd: PrivateSys
     assert run("nft", "list", "tables") + run("find", "/etc", "-name", "*raft-*") == ""
 
 
+def test_before_the_cutover_the_rules_are_loaded_only_during_a_handover(private_systemd: PrivateSystemd) -> None:
+    host, run = Host(private_systemd, "10.99.7."), private_systemd.run
+    run("systemctl", "stop", "chain")
+    run("ln", "-sfn", "single", "/etc/evnode-ha/chain/current")
+    restrict = (
+        "with firewall.listen_in_place_of_node(me): print(*firewall.restrict_accounts(port, me, has_cluster=False))"
+    )
+    assert host.python(restrict).startswith("['restrict port 5001")
+    assert host.count_restored_tables() == 0
+    run("mkdir", "-p", "/var/lib/evnode-ha/chain/handover")
+    assert host.count_restored_tables() == 2
+    run("rmdir", "/var/lib/evnode-ha/chain/handover")
+    assert host.count_restored_tables() == 0
+
+
 def test_no_unit_is_locked_out_and_other_hosts_stay_blocked(private_systemd: PrivateSystemd) -> None:
     host = Host(private_systemd, "10.99.7.")
     wrong_rule = f"raft_accounts.load_rules = lambda text, run: firewall.load_rules(text.replace(' {WATCH},', ''))\n"

@@ -160,6 +160,29 @@ def test_a_port_is_opened_again_if_the_member_falls_behind(host, monkeypatch):
     assert host.leftovers() == []
 
 
+def test_before_the_cutover_no_raft_log_is_compared(host, monkeypatch):
+    monkeypatch.delattr(raft_firewall, "query_member")
+    assert host.close(has_cluster=False) == (["restrict port 5001 to node-2, node-3"], "")
+
+
+def test_the_units_of_an_earlier_release_keep_the_address_of_an_unreachable_member(host):
+    host.close()
+    (host.directory / "units" / "evnode-raft-port-ev-node.service").write_text("of an earlier release")
+    assert host.close([PEERS[0]._replace(sources=()), PEERS[1]]).warning == ""
+    assert raft_firewall.installed_rules(host.port, run=host) == Rules(5001, PEERS)
+
+
+def test_the_listener_outlasts_its_backlog_and_frees_the_port():
+    with socket.create_server(("127.0.0.1", 0)) as taken:
+        me = Peer("node-1", f"127.0.0.1:{taken.getsockname()[1]}")
+        with raft_firewall.listen_in_place_of_node(me):
+            pass  # the handover reports that
+    with raft_firewall.listen_in_place_of_node(me):
+        for _each in range(300):
+            socket.create_connection((me.host, me.port), timeout=30).close()
+    socket.create_server((me.host, me.port)).close()
+
+
 def test_new_members_reach_a_closed_port_until_it_is_closed_for_the_next_members(host):
     new = [*PEERS, Peer("node-4", "10.0.0.4:5002", ("10.0.0.104",))]
     assert raft_firewall.admit(host.port, new, run=host) == []

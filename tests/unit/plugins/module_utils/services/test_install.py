@@ -122,3 +122,13 @@ def test_all_services_are_removed_together(host: FakeHost) -> None:
     assert len(predicted) == 10 == len(list(host.directory.iterdir()))
     assert member_services.remove(host.member, check=False, run=host) == predicted
     assert not list(host.directory.iterdir()) and not host.running
+
+
+def test_only_the_upgrade_of_a_running_service_needs_a_restart(host: FakeHost) -> None:
+    """The guard runs since before the cutover, and must not make the other services wait for one member at a time."""
+    host.install()
+    host(["systemctl", "stop", "evnode-da-chain.service"])
+    host.path("da").unlink()
+    assert not member_services.needs_restart(host.member, run=host)
+    downgrade(host, "guard")
+    assert member_services.needs_restart(host.member, run=host)

@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run the duties that trigger elections only in a finalized cluster.
+
+The service starts before the cutover, because clients wait while it restarts. In a cluster's first seconds, no member
+but the first leader can lead.
+"""
+
+from __future__ import annotations
+
+import typing as t
+
+from .._system.errors import HaError
+from .._system.files import read_bytes
+from .._system.json_text import parse_json
+from .._system.paths import RAFT_STATE
+from .._system.trusted_path import from_unit, join, parent
+from .config import WatchConfig
+from .leader import is_member
+
+
+class Monitor(t.Protocol):
+    def poll(self) -> None:
+        """Check the cluster once."""
+
+
+class ArmedDuty:
+    """Creates its monitor anew each time it is armed, so that the time before does not count as a stall."""
+
+    def __init__(self, config: WatchConfig, create_monitor: t.Callable[[], Monitor]) -> None:
+        self._config, self._create_monitor = config, create_monitor
+        self._monitor: Monitor | None = None
+
+    def poll(self) -> None:
+        if not is_member(self._config):
+            self._monitor = None
+        elif self._monitor:
+            self._monitor.poll()
+        elif _is_finalized(self._config):
+            self._monitor = self._create_monitor()
+
+
+def _is_finalized(config: WatchConfig) -> bool:
+    """Every cutover has a record. A member without one is of an earlier release, or has lost its files."""
+    path = join(parent(from_unit(config.switch)), "raft", RAFT_STATE)
+    try:
+        return bool(parse_json(read_bytes(path) or b"")["finalized"])
+    except (HaError, ValueError, LookupError, TypeError):
+        return True
