@@ -276,10 +276,10 @@ def _timeout_note(run: Run, states: Mapping[str, ConfigState], restarts: Sequenc
     outdated = [name for name in states if name not in restarts and has_outdated_timings(run, name)]
     pending = [name for name, state in states.items() if name not in (*restarts, *outdated) and _is_minor(state)]
     lines = [f"The Raft timeouts of {', '.join(outdated)} are updated, which takes a restart."] if outdated else []
-    if pending:
+    if pending and "restart" in run.tags.selected:
         lines.append(
-            f"{', '.join(pending)} runs with earlier Raft timeouts or peers. A rolling restart applies the current "
-            "ones, and may then restart the followers with shorter timeouts."
+            f"{', '.join(pending)} still runs with the Raft timeouts and p2p.peers that it was started with. This run "
+            "applies the current ones, and may then restart the followers with shorter timeouts."
         )
     return lines
 

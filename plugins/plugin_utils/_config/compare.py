@@ -116,7 +116,9 @@ def restart_reason(on_disk: OnDisk, keys: Sequence[str]) -> str:
     if not keys:
         return on_disk["restart"]
     names = [key for key in keys if key not in _CLUSTER_STATE]
-    return f"{', '.join(names or ['the Raft timeouts or peers'])} changed"
+    if names:
+        return f"{', '.join(names)} changed"
+    return f"the collection has updated {', '.join(keys)}"
 
 
 def expanded_values(original: Original, on_disk: OnDisk | None) -> list[tuple[str, str]]:

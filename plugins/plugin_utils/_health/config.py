@@ -47,8 +47,13 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             message = f"Changes from the inventory are not applied yet: {changes}."
             yield Finding("config-not-applied", NOTICE, name, message, restart, command="restart")
     for name, status in members.items():
-        if not (name == producer and is_partly_applied and name in states and states[name]["changes"]):
-            yield from _pending_restart(name, status, states.get(name), restart)
+        state_of_leader = states.get(name) if name == producer else None
+        # A leader can keep its Raft timeouts and peers until it exits, which it does when it loses the leadership.
+        if state_of_leader and (
+            state_of_leader["restart_optional"] or (is_partly_applied and state_of_leader["changes"])
+        ):
+            continue
+        yield from _pending_restart(name, status, states.get(name), restart)
     if not is_status:
         return
     for name, state in states.items():

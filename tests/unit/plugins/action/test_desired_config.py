@@ -72,10 +72,12 @@ def test_relative_paths_are_not_recorded_for_another_working_directory() -> None
 
 def test_the_first_leaders_timeouts_need_no_restart_and_a_second_run_changes_nothing() -> None:
     cluster = Cluster().migrate()
-    assert cluster.apply().startswith("The configuration of m1, m2, m3 matches the inventory.\nm1 runs with earlier")
+    assert cluster.apply() == "The configuration of m1, m2, m3 matches the inventory."
     assert not any(variables["node_config_written"]["changed"] for variables in cluster.registered.values())
     state = config_states(cluster.inventory())["m1"]
-    assert (state["restart_reason"], state["restart_optional"]) == ("the Raft timeouts or peers changed", True)
+    assert (
+        state["restart_reason"].startswith("the collection has updated p2p.peers, raft.") and state["restart_optional"]
+    )
 
 
 def test_a_run_without_tags_reports_the_diff_the_restarts_and_the_pending_leader() -> None:

@@ -15,6 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import
 from tests.unit.plugins.action.test_decide import NAMES
 from tests.unit.plugins.plugin_utils.health.test_health import closing, cluster, findings
 
+FIRST_START = {"restart_reason": "the collection has updated p2p.peers", "restart_optional": True}
 CHANGED = {"changes": ["log.level: info -> debug"]}
 
 
@@ -25,9 +26,19 @@ CHANGED = {"changes": ["log.level: info -> debug"]}
         ({"node-3": CHANGED}, "degraded", ["config-outdated"], ["config-outdated"]),
         (dict.fromkeys(NAMES, CHANGED), "healthy", ["config-not-applied"] * 3, []),
         ({"node-1": {"restart_reason": "log.level changed"}}, "healthy", ["restart-pending"], ["restart-pending"]),
+        ({"node-1": FIRST_START}, "healthy", [], []),
+        ({"node-2": FIRST_START}, "healthy", ["restart-pending"], ["restart-pending"]),
         ({"node-2": {"drift": ["evnode.yaml was edited."]}}, "healthy", ["config-drift"], []),
     ],
-    ids=["up to date", "missed a change", "not applied yet", "pending restart", "drift"],
+    ids=[
+        "up to date",
+        "missed a change",
+        "not applied yet",
+        "pending restart",
+        "first leader",
+        "unfinalized follower",
+        "drift",
+    ],
 )
 def test_every_run_computes_the_same_state(
     differences: dict[str, t.Any], state: str, in_status: list[str], in_other_runs: list[str]
