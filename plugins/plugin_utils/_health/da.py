@@ -31,6 +31,8 @@ MIN_SUBMIT_TIMEOUT_S = 60.0
 # For a node that lacks the blocks whose times would give the lag. On a fast chain, as many seconds of blocks.
 _MAX_LAG_BLOCKS = 600
 _NORMAL_LAG_S = 15.0
+_SELF_REPAIR_S = 600.0
+"""Self-repair begins after a minute, and may have to wait for its turn. A longer freeze needs the operator."""
 _APPLY = f"in this member's evnode_config_overrides, then run {typed_command('restart')} to apply it"
 
 DA_NOT_PUBLISHING = declare_rule(
@@ -76,16 +78,28 @@ def submit_timeout_s(settings: Mapping[str, object]) -> float | None:
     return timeout_s
 
 
-def check_da_health(statuses: Mapping[str, Status], settings: Mapping[str, object]) -> list[Finding]:
+def repairs_frozen_heights(run: Run, settings: Mapping[str, object]) -> bool:
+    """Return whether the members' DA monitors restart a node whose DA-included height is frozen."""
+    is_on = run.settings.get("evnode_self_repair") and run.settings.get("evnode_da_polling")
+    return bool(is_on) and not settings.get("da.forced_inclusion_namespace")
+
+
+def check_da_health(
+    statuses: Mapping[str, Status], settings: Mapping[str, object], *, repairs_itself: bool = False
+) -> list[Finding]:
     """Return the results for all members of a cluster. ``settings`` are the node's."""
     return [
         result
         for name, status in statuses.items()
-        for result in check_node(name, status, settings, is_producer=bool(status["leader"]))
+        for result in check_node(
+            name, status, settings, is_producer=bool(status["leader"]), repairs_itself=repairs_itself
+        )
     ]
 
 
-def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool) -> Iterator[Finding]:
+def check_node(
+    name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool, repairs_itself: bool
+) -> Iterator[Finding]:
     """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
     if status["height"] is None or not (status["raft"] or is_producer):
         return
@@ -113,7 +127,7 @@ def check_node(name: str, status: Status, settings: Mapping[str, object], *, is_
     elif is_producer:
         yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
     if is_frozen(da, settings):
-        yield _included_behind(name, status, da, settings)
+        yield _included_behind(name, status, da, settings, repairs_itself=repairs_itself)
 
 
 def is_submission_stalled(progress: DaProgress, settings: Mapping[str, object]) -> bool:
@@ -167,13 +181,21 @@ def describe_inclusion_lag(progress: DaProgress) -> str:
     )
 
 
-def _included_behind(name: str, status: Status, da: DaStatus, settings: Mapping[str, object]) -> Finding:
+def _included_behind(
+    name: str, status: Status, da: DaStatus, settings: Mapping[str, object], *, repairs_itself: bool
+) -> Finding:
     cost = "It does not prune later blocks" if prunes_blocks(settings) else "Blocks are still produced and published"
     message = f"This member's {describe_inclusion_lag(da)}, and frozen. {cost}"
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:
         command = None
         remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
+    elif repairs_itself and (da["include_lag_s"] or math.inf) < _SELF_REPAIR_S:
+        command = None
+        remedy = (
+            "wait, because self-repair restarts this member within a few minutes. If the height stays frozen for "
+            f"{_SELF_REPAIR_S / 60:g} minutes, status prints a command. {see}"
+        )
     else:
         command = "restart"
         remedy = f"run {typed_command(command, evnode_repair_da='true')} to repair it. {see}"
@@ -213,7 +235,8 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     caught_up = []
     for name, status in statuses.items():
         settings = node_settings(run, status.get("profile"))
-        for result in check_node(name, status, settings, is_producer=name == producer):
+        repairs_itself = repairs_frozen_heights(run, settings)
+        for result in check_node(name, status, settings, is_producer=name == producer, repairs_itself=repairs_itself):
             if result.severity == WARN:
                 is_harmless = result.id == DA_INCLUDED_BEHIND.id and not prunes_blocks(settings)
                 severity = NOTICE if is_harmless else DEGRADED

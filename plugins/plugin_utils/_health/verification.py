@@ -18,7 +18,7 @@ from .._run.registered import Result
 from .._run.results import only_readable
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, block_times
-from .da import check_da_health, node_settings
+from .da import check_da_health, node_settings, repairs_frozen_heights
 from .in_sync import MEMBER_SILENT
 from .table import full_node_peers, member_rows
 from .verify import Chain, check_stalled_leader, describe_production, verify
@@ -87,9 +87,8 @@ def verify_cluster(run: Run) -> VerifyResult:
     )
     check_results = sort_by_severity([*verify(chain), *check_stalled_leader(chain, earlier, _longest_interval_s(run))])
     da_settings = node_settings(run, run.find_sequencer_profile())
-    check_results = sort_by_severity(
-        [*without_members_down(run, check_results), *check_da_health(statuses, da_settings)]
-    )
+    da_results = check_da_health(statuses, da_settings, repairs_itself=repairs_frozen_heights(run, da_settings))
+    check_results = sort_by_severity([*without_members_down(run, check_results), *da_results])
     members = member_rows(results)
     producer_sentence = describe_production(chain, earlier)
     return {

@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.unit.plugins.plugin_utils.health.test_health import closing, cluster, findings, member, single
 
 PUBLISHED = {"height": 520, "submitted": 514, "included": 508, "submit_lag_s": 5.0, "include_lag_s": 5.0}
@@ -56,3 +58,22 @@ def test_a_frozen_height_degrades_only_a_member_that_prunes_blocks() -> None:
     for mode, state in (("disabled", "healthy"), ("metadata", "healthy"), ("all", "degraded")):
         result = closing(members, settings={"evnode_config_overrides": {"pruning.pruning_mode": mode}})
         assert (result["health"]["state"], findings(result)) == (state, [("da-included-behind", "node-3")])
+
+
+@pytest.mark.parametrize(
+    ("settings", "lag_s", "asks_for_repair"),
+    [
+        ({"evnode_self_repair": True}, 240.0, False),
+        ({"evnode_self_repair": True}, 600.0, True),
+        ({"evnode_self_repair": True, "evnode_da_polling": False}, 240.0, True),
+        ({}, 240.0, True),
+    ],
+)
+def test_the_operator_is_not_asked_for_what_self_repair_is_about_to_do(settings, lag_s, asks_for_repair) -> None:
+    members = {**cluster(da=CAN_PUBLISH), "node-3": member("node-3", da={**CAN_PUBLISH, "include_lag_s": lag_s})}
+    reasons = closing(members, settings=settings)["health"]["reasons"]
+    (remedy,) = [reason["remedy"] for reason in reasons if reason["id"] == "da-included-behind"]
+    assert ("evnode_repair_da=true" in remedy, "self-repair restarts" in remedy) == (
+        asks_for_repair,
+        not asks_for_repair,
+    )

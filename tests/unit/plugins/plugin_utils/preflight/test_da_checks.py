@@ -184,7 +184,8 @@ def test_a_frozen_included_height_is_reported_for_that_member(lag_s: float | Non
 def test_outside_a_cluster_only_the_single_sequencer_has_to_publish(is_producer: bool, expected: list[str]) -> None:
     status: t.Any = {"height": 1000, "raft": False, "da": {**PROGRESS, **STALLED}}
     assert [
-        verdict.id for verdict in check_node("node-1", complete(Status, status), {}, is_producer=is_producer)
+        verdict.id
+        for verdict in check_node("node-1", complete(Status, status), {}, is_producer=is_producer, repairs_itself=False)
     ] == expected
 
 
