@@ -42,5 +42,8 @@ def describe_leader_changes(statuses: Mapping[str, Status], leader: str | None) 
     if not changes:
         return []
     at, name = changes[-1]
-    since = f"{name} has led for {format_duration(max(statuses[name]['read_at'] - at, 0))}. " if name == leader else ""
+    duration = format_duration(max(statuses[name]["read_at"] - at, 0))
+    if len(changes) == 1:
+        duration = f"at least {duration}"  # the record may have begun after the election
+    since = f"{name} has led for {duration}. " if name == leader else ""
     return [f"{since}Last leader changes:", *reversed(lines[-_SHOWN:])]

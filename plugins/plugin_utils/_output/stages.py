@@ -111,7 +111,8 @@ class Stages:
     def play(self, name: str, tags: Iterable[str] = ()) -> Stage | None:
         """Begin the next stage, and return the one that has ended, if anything ran in it."""
         ended = self.end()
-        self.all.append(Stage(name, self._clock(), next((tag for tag in tags if tag in STAGES), "")))
+        # Ansible keeps no order of tags. The stage clients also runs as a part of cutover.
+        self.all.append(Stage(name, self._clock(), min((tag for tag in tags if tag in STAGES), default="")))
         return ended
 
     def end(self) -> Stage | None:

@@ -84,6 +84,7 @@ def test_leader_changes_ignore_restarts_of_the_watch_service_and_old_causes():
         "  1970-01-01 00:05:00 UTC  b  (a: Planned)",
         "  1970-01-01 00:01:00 UTC  a  (First recorded leader)",
     ]
+    assert describe_leader_changes({"b": statuses["b"]}, "b")[0].startswith("b has led for at least ")
 
 
 @pytest.mark.parametrize(
