@@ -64,9 +64,9 @@ def describe(estimates: Sequence[Estimate], stop: StopPolicy) -> str:
     total = _add_up(estimates)
     consequence = "No block is produced meanwhile." if stop.causes_downtime else "Block production continues."
     text = (
-        f"{total.total_bytes >> 20} MiB to copy. The checkpoint needs {total.checkpoint_bytes >> 20} MiB of disk, and "
-        f"stops the node for about {int(total.copy_s)} to {int(total.max_copy_s) + 1} s plus its restart (limit: "
-        f"{stop.limit} s)."
+        f"{total.total_bytes >> 20} MiB to copy while the node runs. A checkpoint of the files that change meanwhile "
+        f"needs {total.checkpoint_bytes >> 20} MiB of disk, and stops the node for about {int(total.copy_s)} to "
+        f"{int(total.max_copy_s) + 1} s plus its restart. The run fails rather than stop it for over {stop.limit} s."
     )
     if stop.allows(total.max_copy_s):
         return f"{text} {consequence}"

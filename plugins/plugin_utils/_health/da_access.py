@@ -59,8 +59,8 @@ DA_UNCHECKED = declare_rule(
     WARN,
     why="Token and funds can only be tested at a Celestia node that answers JSON-RPC over HTTP.",
     evidence="the responses to `state.AccountAddress`, `blob.Submit` and `state.Balance`.",
-    remedy="after the migration, transfer leadership to each member once, and check with "
-    f"{typed_command('status')} that it publishes",
+    remedy=f"after the migration, let each member lead once with {typed_command('lead', evnode_leader='MEMBER')} and "
+    "check that it publishes blocks",
 )
 
 _CONSEQUENCE = "As the leader, this member would not publish blocks"

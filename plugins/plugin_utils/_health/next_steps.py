@@ -11,9 +11,11 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._types.status import Status
 from .._findings.finding import DOWN
 from .._findings.typed_command import typed_command
+from .._run.registered import Result
 from .._run.run import Run
 from .clients import NOT_ROUTED, peers_of
 from .config import RESTART_PENDING
+from .da_access import DA_UNCHECKED
 from .health import BACKUP_JOBS, Health, Reason
 
 LISTED_NOTICES = (NOT_ROUTED, BACKUP_JOBS, RESTART_PENDING)
@@ -38,6 +40,7 @@ def list_next_steps(run: Run, state: Health, statuses: Mapping[str, Status], mon
         _describe_notice(state["reasons"], BACKUP_JOBS),
         f"Protect {', '.join(run.joiners)} as you protect {run.sequencer}, because they can now sign blocks.",
         _describe_monitoring(monitoring),
+        _describe_unchecked_da(run),
         f"On your other full nodes, add all members to {peers}. For the values, run {typed_command('status')}",
         _describe_notice(state["reasons"], RESTART_PENDING),
     ]
@@ -55,6 +58,16 @@ def _describe_notice(reasons: Sequence[Reason], notice: str) -> str | None:
     if not found:
         return None
     return " ".join([*(reason["message"] for reason in found), found[0]["remedy"]])
+
+
+def _describe_unchecked_da(run: Run) -> str | None:
+    results = (run.result(Result.PREFLIGHT_RESULT) or {}).get("verdicts") or ()
+    if not any(result["id"] == DA_UNCHECKED.id for result in results):
+        return None
+    return (
+        "Preflight could not check that the members can publish to the DA layer. Test each one as the leader, which "
+        f"causes a short downtime: {typed_command('lead', evnode_leader='MEMBER')}"
+    )
 
 
 def _describe_monitoring(files: Sequence[str]) -> str:

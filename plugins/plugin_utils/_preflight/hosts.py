@@ -499,8 +499,8 @@ SLOW_TASKS = declare_rule(
     why="A run has about fifty tasks, and each waits for the slowest member.",
     evidence=f"the task that gathers facts takes more than {_MAX_TASK_S:g} s, measured on the controller.",
     message=f"Gathering facts took {{found}}, more than the expected {_MAX_TASK_S:g} s. A run has about fifty tasks, "
-    "and each waits for the slowest host",
-    remedy="look for slow DNS lookups in sshd, slow sudo, a slow disk or a slow network",
+    "and each waits for the slowest host. If the hosts are overloaded, the downtime will be longer than planned",
+    remedy="look for high CPU load, a slow disk, slow DNS lookups in sshd, slow sudo or a slow network",
 )
 
 

@@ -16,9 +16,11 @@ from tests.unit.plugins.plugin_utils.health.test_health import closing, cluster,
 NO_PATH = {"proxy": None, "peers": None}
 
 
-def migrate(results, state="single", verdict="healthy"):
+def migrate(results, state="single", verdict="healthy", **more):
     chain = {"state": state, "sequencer": {"db_path": "/srv/chain/data"}}
-    return closing(results, "all", discovery_chain=chain, raft_bootstrap_outcome={"verdict": verdict, "short": ""})
+    return closing(
+        results, "all", discovery_chain=chain, raft_bootstrap_outcome={"verdict": verdict, "short": ""}, **more
+    )
 
 
 def test_the_steps_name_this_chain_and_precede_the_health() -> None:
@@ -47,6 +49,12 @@ def test_notices_become_steps_and_stay_in_the_json() -> None:
 )
 def test_other_runs_have_no_steps(state, verdict, age_s) -> None:
     assert "Next steps:" not in migrate(cluster(age_s=age_s), state, verdict)["lines"]
+
+
+def test_unchecked_da_access_becomes_a_step() -> None:
+    checked = {"verdicts": [{"id": "da-unchecked"}]}
+    lines = migrate(cluster(), preflight_result=checked)["lines"]
+    assert sum(line.endswith(typed_command("lead", evnode_leader="MEMBER")) for line in lines) == 1
 
 
 def test_the_report_has_the_steps() -> None:
