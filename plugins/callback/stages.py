@@ -128,6 +128,9 @@ class CallbackModule(CallbackBase):
             if not stage.printed:
                 self._print(f"… {time.strftime('%H:%M:%S')} {'':>6}  {stage.name}")
             self._print_messages(stage)
+        # For a task that runs on one host at a time. A task of its own for each line would take longer.
+        if (host_done := outcome.task.vars.get("stage_host_done")) and outcome.data.get("changed"):
+            self._print(f"{outcome.host} {host_done}", indent=" " * 10)
         if outcome.task.action.startswith("evnode.sequencer_ha."):
             warnings = [text for text in outcome.data.get("warnings") or [] if _PYTHON_SEARCHED not in str(text)]
             with _display_as_text(self._display):

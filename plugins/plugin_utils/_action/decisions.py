@@ -33,7 +33,7 @@ from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
 from .._operations.restart import require_da_access, restart_order, restart_report, restart_scope
 from .._operations.revert import plan_revert, report_revert
-from .._operations.rollback import check_rollback, rollback_steps, rollback_warnings
+from .._operations.rollback import check_rollback, rollback_warnings
 from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
@@ -99,7 +99,6 @@ _DECLARED = (
     Decision(restart_report, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED]),
     Decision(restart_scope, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE]),
     Decision(rollback_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
-    Decision(rollback_steps, [Result.DISCOVERY_CHAIN]),
     Decision(rollback_warnings, []),
     Decision(summarize_run, [Result.VERIFICATION_HEALTH], config_from=Result.VERIFICATION_HEALTH),
     Decision(verify_cluster, [Result.VERIFICATION_STATUS]),

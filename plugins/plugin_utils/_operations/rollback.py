@@ -50,6 +50,7 @@ NOTHING_TO_DO: RollbackCheck = {
     "heights_at_risk": None,
     "crashing": [],
     "is_sequencer_complete": False,
+    "steps": [],
 }
 
 
@@ -76,6 +77,7 @@ class RollbackCheck(t.TypedDict):
     heights_at_risk: str | None
     crashing: t.Sequence[str]
     is_sequencer_complete: bool
+    steps: t.Sequence[str]
 
 
 def _read_cluster(run: Run) -> _Cluster:
@@ -303,25 +305,25 @@ def check_rollback(run: Run) -> RollbackCheck:
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
             f"run {typed_command()} first, then {typed_command('rollback')} again."
         )
-    check = check_automatic if run.values.get("cutover") else check_requested
-    return check(run, last_block)
+    if run.values.get("cutover"):
+        return check_automatic(run, last_block)
+    # A membership change has shown its plan.
+    return {
+        **check_requested(run, last_block),
+        "steps": list_rollback_steps(run) if "rollback" in run.tags.selected else [],
+    }
 
 
-class RollbackSteps(t.TypedDict):
-    steps: t.Sequence[str]
-
-
-def rollback_steps(run: Run) -> RollbackSteps:
-    """Return the steps of ``--tags rollback``, with the expected downtime."""
+def list_rollback_steps(run: Run) -> list[str]:
+    """Return the target and the expected downtime of ``--tags rollback``, and then its steps."""
     others = ", ".join(name for name in run.names if name != run.sequencer)
     status = run.results.statuses(Result.ROLLBACK_STATUS).get(run.sequencer)
     transfer = (
         f"If all members are in sync, leadership moves to {run.sequencer} first, so that its DA-included height does "
-        "not freeze. That takes about two block times."
+        "not freeze. That adds a downtime of about two block times."
     )
-    steps = [
+    return [
+        f"{run.sequencer} will continue as the single sequencer. {describe_expected(run, TO_SINGLE)}",
         *([transfer] if status and status["leader"] is False else []),
         f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
-        f"{run.sequencer} will continue as the single sequencer. {describe_expected(run, TO_SINGLE)}",
     ]
-    return {"steps": steps}

@@ -7,3 +7,5 @@
     timeout: "{{ evnode_block_timeout }}"
   throttle: 1 # never two members down at the same time
   register: raft_bootstrap_joined
+  vars:
+    stage_host_done: has restarted, and is in sync.

@@ -20,6 +20,12 @@
   run_once: true
   register: rollback_check
 
+- name: Show the target and the expected downtime
+  ansible.builtin.debug:
+    msg: "{{ rollback_check.steps }}"
+  run_once: true
+  when: rollback_check.steps | default([]) | length > 0
+
 - name: Warn about the blocks that a forced rollback can lose
   ansible.builtin.debug:
     msg: "{{ rollback_check.heights_at_risk }}"

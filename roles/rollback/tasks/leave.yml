@@ -17,17 +17,6 @@
     file: each_mode.yml
   when: rollback_written is failed
 
-- name: List the steps that check mode skips
-  evnode.sequencer_ha.decide:
-    about: rollback_steps
-  run_once: true
-  register: rollback_rehearsed
-  when: ansible_check_mode
-- name: Show the steps that check mode skips
-  ansible.builtin.debug:
-    msg: "{{ rollback_rehearsed.steps }}"
-  run_once: true
-  when: ansible_check_mode
 - name: Skip the handover in check mode
   ansible.builtin.meta: end_play
   when: ansible_check_mode

@@ -44,6 +44,10 @@ RUN = """
     - ansible.builtin.set_fact: {is_changed: true}
       changed_when: true
       when: not ansible_check_mode
+    - ansible.builtin.set_fact: {is_restarted: true}
+      changed_when: inventory_hostname == 'node-2'
+      when: restart is defined
+      vars: {stage_host_done: is back.}
     - ansible.builtin.set_stats: {data: {evnode_summary: The chain goes on.}}
       run_once: true
 - name: Go wrong
@@ -197,3 +201,8 @@ def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> No
 @pytest.mark.parametrize(("seconds", "text"), [(59.6, "60 s"), (119.7, "2 min 00 s"), (122.2, "2 min 02 s")])
 def test_a_duration_is_rounded_before_it_is_split_into_minutes(seconds: float, text: str) -> None:
     assert stages._span(seconds) == text
+
+
+def test_a_task_can_report_each_host_that_it_has_changed(tmp_path: Path) -> None:
+    lines = run(tmp_path, "-e", "restart=true")
+    assert [line.strip() for line in lines if "is back" in line] == ["node-2 is back."]

@@ -40,6 +40,16 @@ def test_without_a_block_the_members_have_no_roles() -> None:
     assert "members" not in decision
 
 
+def test_a_requested_rollback_announces_its_target_and_downtime() -> None:
+    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
+    chain = chain_of(hosts)
+    for name in NAMES:
+        hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": ""}
+    steps = run_decision("check_rollback", hosts, **chain, ansible_run_tags=["rollback"])["steps"]
+    assert steps[0].startswith("node-1 will continue as the single sequencer. Expected downtime: 2.0 to ")
+    assert run_decision("check_rollback", hosts, **chain)["steps"] == []
+
+
 def test_rollback_is_refused_while_the_da_node_hangs() -> None:
     """The single sequencer would produce no block for minutes. evnode_rollback_trust is the last resort."""
     hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
