@@ -119,12 +119,10 @@ def describe_routing(run: Run, future_clients: Collection[str]) -> str:
         return "Unknown, because preflight has not read the client ports. The stage clients sets up the proxy."
     proxy, sentences = plan_proxy(run), []
     if spec := proxy.spec:
-        lacking = [name for name, host in read_hosts(run).items() if not host["proxy"]["has_haproxy"]]
-        sentences += [
+        sentences.append(
             f"A proxy on every member sends clients of TCP port {', '.join(map(str, spec['ports']))} to the leader, "
-            "and holds their requests while no member can take them. Open connections are reset once.",
-            *([f"The package haproxy is installed on {', '.join(lacking)}."] if lacking else []),
-        ]
+            "and holds their requests while no member can take them. Open connections are reset once."
+        )
         if proxy.relayed:
             relays = ", ".join(map(str, sorted({relay["port"] for relay in spec["relays"].values()})))
             sentences.append(

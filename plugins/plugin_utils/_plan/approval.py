@@ -13,6 +13,7 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.host_facts import ClientData, HostFacts
 from ...module_utils._types.mode import Mode
 from .._clients.path import describe_routing
+from .._clients.peers import will_be_peered
 from .._clients.proxy import plan_proxy
 from .._config.changes import planned_choices
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
@@ -23,11 +24,13 @@ from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurem
 from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
 from .._run.maintenance import in_maintenance, refusal
+from .._run.registered import Result
 from .._run.rules import RULES
 from .._run.run import Run
 from .._run.specs import specs
 from .._run.vault import Verbatim
 from .copy_stop import plan_seed_stop
+from .footprint import read_footprint
 from .plan import Plan, PlanInputs, build_plan, changed_parts, expand, shorten
 from .text import format_next_command, format_plan, wrap_sentences
 
@@ -70,7 +73,6 @@ def plan_run(run: Run) -> PlanResult:
     copied: list[HostFacts | ClientData] = [source] if source else []
     if client and source and source["client"]:
         copied.append(source["client"])
-    free_disk, free_memory = _min_free_resources(run) or (None, None)
     trailing_logs = default_trailing_logs(chain["state"], sequencer, run.profiles.values(), overrides)
     options: PlanInputs = {
         "state": chain["state"],
@@ -86,6 +88,8 @@ def plan_run(run: Run) -> PlanResult:
         "new_clients": clients(run).step,
         "routing": describe_routing(run, clients(run).hosts),
         "has_proxy": plan_proxy(run).spec is not None,
+        "is_peered": will_be_peered(run),
+        "footprint": read_footprint(run),
         "wiped": run.settings.get("evnode_wiped"),
         "seed": chain["seed"],
         "raft_dir": chain["cluster"]["raft_dir"],
@@ -100,9 +104,6 @@ def plan_run(run: Run) -> PlanResult:
         "changing_bytes": sum(int(part.get("changing_bytes") or 0) for part in copied),
         "stop": plan_seed_stop(run) if chain["seed"] == "copy" else None,
         "bandwidth": run.settings.get("evnode_copy_bandwidth"),
-        "free_disk": free_disk,
-        "free_memory": free_memory,
-        "node_memory": host["memory"]["node"] if host else None,
         # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from it by guessing.
         "choices": run.settings.hide(
             {
@@ -157,6 +158,9 @@ def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str
     text = format_plan(headline, rows, steps, failures)
     if run.tags.selects_all and not run.variable("ansible_check_mode"):
         return text, wrap_sentences(headline)
+    states = (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {}
+    if run.chain["state"] == "cluster" and not any(state["changes"] or state["drift"] for state in states.values()):
+        return text, text
     return text, text + format_next_command(
         typed_command(),
         shorten(migration_plan.fingerprint) if migration_plan.pauses else None,
@@ -172,7 +176,8 @@ def _chosen_settings(run: Run) -> str:
     chosen = []
     for name in (name for name, rules in RULES.items() if rules.listed):
         value = run.settings.get(name)
-        if value == specs()[name].get("default"):
+        # An unset watch port follows from other settings.
+        if value == specs()[name].get("default") or (name == "evnode_watch_port" and run.settings.is_unset(name)):
             continue
         if isinstance(value, dict):
             chosen.append(f"{name} ({', '.join(map(str, value))})")
@@ -213,17 +218,3 @@ def _refuse_without_node(run: Run) -> None:
                 f"evnode_service is not the sequencer's systemd unit: {problem.found.rstrip('.')}. Run "
                 f"{typed_command('preflight')} to find the right unit. Nothing was changed."
             )
-
-
-def _min_free_resources(run: Run) -> tuple[int, int] | None:
-    """Return the minimum disk space and memory that a joiner has for its node, including what that already uses."""
-    joining = run.chain["joining"]
-    facts = inspected_hosts(run)
-    hosts = [facts[name] for name in joining if name in facts]
-    if not hosts or len(hosts) < len(joining):
-        return None
-    memory = [host["memory"] for host in hosts]
-    return (
-        min(int(host["free_bytes"] or 0) + int(host["store_bytes"] or 0) for host in hosts),
-        min((ram["available"] or 0) + (ram["node"] or 0) for ram in memory),
-    )

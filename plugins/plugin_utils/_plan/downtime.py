@@ -20,6 +20,8 @@ TO_SINGLE = (0.8, 4.0)
 CHECKPOINT = (0.3, 3.0)
 # If the journal does not show the last block, the node has to start once more to report it.
 TO_CLUSTER_UNLOGGED = (1.2, 5.0)
+# Seconds from the first block until the proxies have found the leader.
+_REOPEN_S = 1.0
 
 
 class Downtime(t.NamedTuple):
@@ -42,6 +44,13 @@ def expected_downtime(profile: Profile, takes: tuple[float, float], rtt_max_ms: 
     # Members exchange a few messages between the stop and the first block.
     low, high = takes[0] + 0.9 * start + 4 * rtt_max_ms / 1000, takes[1] + start + 12 * rtt_max_ms / 1000
     return Downtime(round(max(low, block) + block, 1), round(max(high, block) + block, 1))
+
+
+def expected_client_wait(profile: Profile, downtime: Downtime) -> Downtime:
+    """Return for how long a handover closes the client ports: for the drain, and until it has seen the next block."""
+    block = float(profile["block_time_s"] or 1.0)
+    drain = float(profile["scrape_interval_s"] or 1.0) + 2 * block
+    return Downtime(round(drain + downtime.low, 1), round(drain + block + downtime.high + _REOPEN_S, 1))
 
 
 # Seconds from the stop of a leader until another member leads, min and max, as measured on two cores.

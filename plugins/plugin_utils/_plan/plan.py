@@ -16,16 +16,25 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._node.flags import mask_arguments, mask_settings
 from ...module_utils._node.quorum import quorum
-from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from ...module_utils._types.profile import Profile
+from .._config.pruning import prunes_blocks
 from .._config.raft_log import RaftLogEstimate
 from .._config.secret_files import secret_files
 from .._findings.typed_command import typed_command
 from .._preflight.evidence import size
 from .._run.chain import ChainState, MemberFacts, Seed
-from .._run.running_nodes import is_lazy
-from .downtime import CHECKPOINT, TO_CLUSTER, TO_CLUSTER_UNLOGGED, TO_SINGLE, Downtime, expected_downtime
+from .._run.running_nodes import is_lazy, settings_of
+from .downtime import (
+    CHECKPOINT,
+    TO_CLUSTER,
+    TO_CLUSTER_UNLOGGED,
+    TO_SINGLE,
+    Downtime,
+    expected_client_wait,
+    expected_downtime,
+)
+from .footprint import Footprint, describe_footprint
 
 
 class Choices(t.TypedDict, total=False):
@@ -34,6 +43,7 @@ class Choices(t.TypedDict, total=False):
     application_flags: Mapping[str, Sequence[str]]
     intake_ports: Sequence[int]
     overrides: Mapping[str, str]
+    config: Mapping[str, object]
 
 
 class PlanInputs(t.TypedDict):
@@ -42,8 +52,8 @@ class PlanInputs(t.TypedDict):
     ``following``: the joiners that already follow the chain. ``new_clients``: the step that installs execution clients.
     ``store_bytes`` and ``client_bytes``: the sizes of the copied data, None if unknown or not copied.
     ``checkpoint_bytes``: the disk space that a copy needs on its source. ``changing_bytes``: what has to be copied
-    while the source is stopped. ``free_disk`` and ``free_memory``: the minimum of all joiners. ``node_memory``: what
-    the sequencer's node uses. ``choices``: all settings that change what the run does.
+    while the source is stopped. ``is_peered``: whether the execution clients pass transactions on to each other.
+    ``choices``: all settings that change what the run does.
     """
 
     state: ChainState
@@ -55,6 +65,8 @@ class PlanInputs(t.TypedDict):
     new_clients: str
     routing: str
     has_proxy: bool
+    is_peered: bool
+    footprint: Footprint
     wiped: str
     seed: str
     seed_from: str
@@ -69,9 +81,6 @@ class PlanInputs(t.TypedDict):
     changing_bytes: int
     stop: StopPolicy | None
     bandwidth: float | None
-    free_disk: int | None
-    free_memory: int | None
-    node_memory: int | None
     choices: Choices
 
 
@@ -144,7 +153,9 @@ def build_plan(profile: Profile, members: Sequence[MemberFacts], options: PlanIn
         pauses["to the cluster"] = expected_downtime(profile, takes, float(options["rtt_max_ms"]), starts)
     idle_s = float(profile["longest_interval_s"]) if is_lazy(profile) else 0
     return Plan(
-        headline=_headline(members, options, pauses) + _lazy_note(pauses, idle_s),
+        headline=_headline(members, options, pauses)
+        + _describe_client_wait(profile, options, pauses)
+        + _lazy_note(pauses, idle_s),
         rows=_table_rows(profile, members, options),
         steps=steps,
         pauses=pauses,
@@ -152,6 +163,19 @@ def build_plan(profile: Profile, members: Sequence[MemberFacts], options: PlanIn
         fingerprint=fingerprint(profile, members, options),
         idle_s=idle_s,
     )
+
+
+def _describe_client_wait(profile: Profile, options: PlanInputs, pauses: Mapping[str, Downtime]) -> list[str]:
+    """Return what clients see of the handovers, if these close a port. The conditions are those of the module."""
+    handovers = [pauses[way] for way in ("to the single sequencer", "to the cluster") if way in pauses]
+    drains_proxy = (
+        options["has_proxy"] and not options["is_peered"] and profile["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S
+    )
+    if not handovers or not (drains_proxy or options["choices"].get("intake_ports") or profile["client_ports"]):
+        return []
+    waits = [expected_client_wait(profile, downtime) for downtime in handovers]
+    spans = ", then ".join(f"{low:.0f} to {high:.0f} s" for low, high in waits)
+    return [f"Clients wait for {spans}." if options["has_proxy"] else f"Clients are refused for {spans}."]
 
 
 def pruned_height(profile: Profile | None) -> int:
@@ -193,10 +217,9 @@ def failures(members: Sequence[MemberFacts]) -> list[str]:
     """Return what happens to the chain if a run fails or its controller dies, before, at and after the cutover."""
     source, needed = _sequencer_name(members), quorum(len(members))
     return [
-        f"If the run fails before the cutover, {source} keeps producing blocks. Run it again, or leave the new members "
-        "running as full nodes.",
-        f"If the cutover fails before its commit (the symlink switch), {source} resumes as the single sequencer by "
-        "itself, even if the controller and all other hosts are lost.",
+        f"If the run fails before the cutover, {source} keeps producing blocks. Run it again.",
+        f"If the cutover fails before its commit, {source} resumes as the single sequencer by itself, even if the "
+        "controller and all other hosts are lost.",
         f"After the commit, {needed} of {len(members)} members suffice. If they produce no block, this run rolls back.",
         f"Later, {typed_command('rollback')} returns to a single sequencer. A rollback keeps every block.",
     ]
@@ -318,37 +341,32 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
     if not _is_prepared(options):
         root_owns = " (environment files: root)" if profile["environment_files"] else ""
         files = ", ".join(entry["path"] for entry in secret_files(profile))
-        rows["Service"] = (
-            f"{profile['unit']}.service, account {profile['user']}, binary {profile['binary']} as on {source}"
+        rows["Node"] = (
+            f"{profile['unit']}.service, account {profile['user']}, binary {profile['binary']}, as on {source}"
         )
         rows["Files"] = f"{files}; mode 0600, owner {profile['user']}{root_owns}"
         rows |= _sync_rows(profile, source, len(joining), options)
+    rows |= describe_footprint(profile, options["footprint"], options["raft_port"])
     if raft_log := options["raft_log"]:
-        rows["Raft log"] = (
-            f"keeps up to {raft_log.blocks} blocks: about {size(raft_log.size_bytes)} of disk on each member at the "
-            "current block size"
-        )
+        rows["Raft log"] = f"{options['raft_dir']}, about {size(raft_log.size_bytes)} for {raft_log.blocks} blocks"
     if state != "replace":
-        timings = "".join(f", {key} {value}" for key, value in options["timings"].items())
-        rows["Raft"] = f"port {options['raft_port']}{timings} (timeouts apply once a member has restarted)"
-        rows["Directories"] = f"{CONFIG_DIR}/{profile['unit']}/raft, {options['raft_dir']}"
+        rows["Raft timeouts"] = ", ".join(
+            f"{key.removesuffix('_timeout')} {value}" for key, value in options["timings"].items()
+        )
         intake_ports = options["choices"].get("intake_ports") or []
         rows["Routing"] = options["routing"]
         if not options["has_proxy"] or profile["longest_interval_s"] > MAX_HANDOVER_INTERVAL_S:
             rows["Clients"] = accepted_transactions(profile, source, intake_ports)
-        rows["Backups"] = (
-            f"on a member, {profile['db_path']} is a symlink, so a backup of it contains no blocks. Add "
-            f"{profile['db_path']}.store to your backup jobs; see docs/operate/backup.md"
-        )
-        rows["DA layer"] = (
-            "a failover can freeze a member's DA-included height. Blocks are still published, but that member stops "
-            "pruning them. status reports it; see docs/operate/data-availability.md"
-        )
+        rows["Backups"] = f"{profile['db_path']} becomes a symlink. Add {profile['db_path']}.store to your backup jobs"
+        if prunes_blocks({**settings_of(profile), **options["choices"].get("config", {})}):
+            rows["Pruning"] = (
+                "a member stops pruning if its DA-included height freezes. See docs/operate/data-availability.md"
+            )
     return [[label, value] for label, value in rows.items() if value]
 
 
 def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs) -> dict[str, str]:
-    """Return how the new members get the chain data, how long the other method would take, and their resources."""
+    """Return how the new members get the chain data, and how long the other method would take if that matters."""
     stored, clients = options["store_bytes"], options["client_bytes"]
     store_size = f" ({size(float(stored))} per member)" if stored else ""
     following = f"at least {_duration(full_sync_s(profile))}"
@@ -368,16 +386,9 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs)
         setting = "evnode_seed: copy"
         if options["state"] == "replace":
             setting = "-e evnode_seed=copy -e evnode_seed_from=FOLLOWER; causes downtime in a 3-member cluster"
-        rows = {
-            "Sync": f"fetch all blocks{store_size}, {following}, no downtime",
-            "Alternative": f"copy the block store, {copying} ({setting})",
-        }
-    disk, memory, used = options["free_disk"], options["free_memory"], options["node_memory"]
-    if disk and memory and used:
-        rows["Resources"] = (
-            f"{size(disk)} of disk and {size(memory)} of memory free on each new member; the node on {source} uses "
-            f"{size(used)} of memory"
-        )
+        rows = {"Sync": f"fetch all blocks{store_size}, {following}, no downtime"}
+        if full_sync_s(profile) >= _COPY_THRESHOLD_S:
+            rows["Alternative"] = f"copy the block store in {copying}, with one short stop of its source ({setting})"
     return rows
 
 
@@ -421,9 +432,8 @@ def _preparation_steps(members: Sequence[MemberFacts], options: PlanInputs) -> l
             "start the new members as full nodes."
         )
     return [
-        "Install the account, the binary and the unit on the new members (no start yet).",
+        "Install the node on the new members, and copy the files listed above to them.",
         *filter(None, [options["new_clients"]]),
-        "Copy the keys, the genesis and the other files listed above to the new members.",
         sync,
     ]
 
@@ -452,14 +462,13 @@ def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: P
             f"Roll back to {source} as the single sequencer after one last block; the other members become full "
             "nodes. The membership of a running cluster cannot be changed."
         )
+    firewall = " and the Raft firewall" if options["footprint"]["has_raft_firewall"] else ""
     steps += [
-        "Write the Raft configuration and membership on all members (not active yet).",
         *(["Start HAProxy on all members, test it, and redirect the clients to it."] if options["has_proxy"] else []),
-        f"Add a systemd drop-in to {profile['unit']}.service on {source} (no restart). With it, a symlink selects "
-        "whether the node starts as the single sequencer or as a Raft member.",
-        f"Cutover: stop {source} after one last block, check that all members have that block, and commit by switching "
-        "the symlink in one rename.",
-        "Start all members together, wait for the next block, and compare block hashes.",
-        "Restart the followers one at a time.",
+        f"Write the Raft membership, and install the guard{firewall}.",
+        f"Add a systemd drop-in to {profile['unit']}.service on {source} (no restart).",
+        f"Cutover: stop {source} after one last block, check that all members have that block, commit, and start all "
+        "members together.",
+        "Compare block hashes, restart the followers one at a time, and start the other services.",
     ]
     return [f"{number}. {step}" for number, step in enumerate(steps, start=1)]

@@ -145,6 +145,7 @@ def sentences(path: Path) -> list[str]:
 
 def test_remedies_mention_only_existing_settings() -> None:
     known = {*SETTINGS, "evnode_members", "evnode_sequencer", "evnode_joiners", "evnode_ha", "evnode_ha_port_reachable"}
+    known |= {"evnode_raft", "evnode_proxy"}  # nftables tables
     named = {
         (path.name, word)
         for directory in ("plugin_utils", "module_utils")

@@ -65,7 +65,7 @@ def test_the_raft_log_keeps_a_block_for_three_entries(overrides: dict[str, t.Any
     estimate = estimate_raft_log({"node": {"block_bytes": 1 << 20}}, overrides, 18000)
     assert estimate.blocks == blocks
     assert estimate.size_bytes == pytest.approx(blocks << 20, rel=0.01)
-    assert f"keeps up to {blocks} blocks" in rows(raft_log=estimate)["Raft log"]
+    assert f"for {blocks} blocks" in rows(raft_log=estimate)["Raft log"]
 
 
 @pytest.mark.parametrize(

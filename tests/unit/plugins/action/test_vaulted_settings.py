@@ -128,7 +128,7 @@ def test_vaulted_settings_work_everywhere_and_are_never_shown(tmp_path: Path) ->
         "address: <hidden>",
         "signing_addresses: a<hidden>",
         "--note=<hidden>",
-        "port <hidden>, heartbeat_timeout",
+        "reach port <hidden>",
     ):
         assert line in shown.replace('"', "")
     assert "S3CR3T" not in shown

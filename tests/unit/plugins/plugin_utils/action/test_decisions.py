@@ -10,19 +10,17 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan.approval import _min_free_resources
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.client import client_unit
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete_variables
 
 
-def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) -> Run:
-    """An inventory with these results of preflight, in which only the execution client's unit is set."""
-    results = {name: {"preflight_host": {"host": host} if host else None} for name, host in (hosts or {}).items()}
+def inventory(**chain: t.Any) -> Run:
+    """An inventory in which only the execution client's unit is set."""
     variables = {
-        "groups": {"evnode_members": ["node-1", *results]},
-        "hostvars": {"node-1": {"evnode_execution_service": "reth"}, **results},
-        "discovery_chain": {"joining": list(results), **chain},
+        "groups": {"evnode_members": ["node-1"]},
+        "hostvars": {"node-1": {"evnode_execution_service": "reth"}},
+        "discovery_chain": {"joining": [], **chain},
     }
     return Run(complete_variables(variables))
 
@@ -32,14 +30,3 @@ def inventory(hosts: dict[str, dict[str, t.Any]] | None = None, **chain: t.Any) 
 )
 def test_only_a_copied_chain_with_a_client_needs_the_clients_unit(seed: str, execution: t.Any, unit: str) -> None:
     assert client_unit(inventory(seed=seed, sequencer={"execution": execution})) == unit
-
-
-def test_free_resources_are_the_minimum_of_the_joiners_including_their_own_nodes() -> None:
-    hosts = {
-        "node-2": {"free_bytes": 70, "store_bytes": None, "memory": {"available": 9, "node": None}},
-        "node-3": {"free_bytes": 50, "store_bytes": 25, "memory": {"available": 5, "node": 3}},
-    }
-    assert _min_free_resources(inventory(hosts)) == (70, 8)
-    assert _min_free_resources(inventory({"node-2": {}})) is None
-    unread = {"free_bytes": None, "store_bytes": None, "memory": {"available": None, "node": None}}
-    assert _min_free_resources(inventory({"node-2": unread})) == (0, 0)

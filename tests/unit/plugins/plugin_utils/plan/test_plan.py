@@ -59,7 +59,7 @@ def test_plan_lists_what_evnode_overrides_confirms() -> None:
 
 def test_one_step_is_the_cutover_and_its_commit() -> None:
     (cutover,) = [step for step in plan().steps if "commit" in step]
-    assert cutover.startswith("6. Cutover: stop node-1")
+    assert cutover.startswith("5. Cutover: stop node-1")
 
 
 def test_the_fingerprint_of_a_released_version_stays_valid() -> None:
@@ -88,7 +88,7 @@ def test_nothing_is_installed_if_members_only_leave() -> None:
 
 
 def test_prepared_members_are_one_step() -> None:
-    assert len(plan(following=["node-2", "node-3"]).steps) == len(plan().steps) - 2
+    assert len(plan(following=["node-2", "node-3"]).steps) == len(plan().steps) - 1
     assert "already prepared" in plan(following=["node-2", "node-3"]).steps[0]
     assert plan(following=["node-2"]).steps == plan().steps
 
@@ -221,14 +221,12 @@ def test_plan_shows_the_size_of_the_sync(seed: str) -> None:
     ],
 )
 def test_plan_estimates_both_sync_methods(height: int, options: dict[str, t.Any], following: str, copying: str) -> None:
-    options = {**options, "free_disk": 80 << 30, "free_memory": 7 << 30, "node_memory": 2 << 30}
     follows, copies = (rows({"node": {"height": height}}, seed=seed, **options) for seed in ("follow", "copy"))
     assert follows["Sync"].endswith(f"at least {following}, no downtime")
-    assert follows["Alternative"] == f"copy the block store, about {copying} (evnode_seed: copy)"
+    alternative = f"copy the block store in about {copying}, with one short stop of its source (evnode_seed: copy)"
+    assert follows.get("Alternative") == (alternative if following != "1 s" else None)
     assert copies["Sync"].endswith(f"about {copying}")
     assert copies["Alternative"] == f"fetch all blocks, at least {following} (evnode_seed: follow)"
-    resources = "80 GiB of disk and 7 GiB of memory free on each new member; the node on node-1 uses 2 GiB of memory"
-    assert follows["Resources"] == copies["Resources"] == resources
 
 
 @pytest.mark.parametrize(
@@ -272,3 +270,43 @@ def test_fingerprint_contains_no_checksum_of_a_token() -> None:
         return planning.fingerprint(PROFILE, [], {**OPTIONS, "choices": json.loads(json.dumps(chosen))})
 
     assert choices("dragon77") == choices("another")
+
+
+BARE = {**OPTIONS["footprint"], "raft_ports": [5001, 5002]}
+FULL = {
+    **BARE, "has_raft_firewall": True, "watch_port": 9310, "proxy_ports": [8545, 9090], "relayed": [8545],
+    "own_ports": [9311], "lacks_haproxy": ["node-2"],
+}  # fmt: skip
+
+
+def test_plan_lists_only_what_is_installed() -> None:
+    bare, full = (rows({"ports": {"p2p": 7676}}, footprint=each, raft_port=5001) for each in (BARE, FULL))
+    assert not {"Packages", "Firewall", "Pruning"} & bare.keys()
+    assert "guard" in bare["Services"] and "raft-port" not in bare["Services"] and "proxy" not in bare["Accounts"]
+    assert bare["Ports to open"] == "TCP, from the other members: 5001, 5002 (Raft), 7676 (P2P)"
+    assert "raft-port" in full["Services"] and "intercept" in full["Services"] and "evnode-proxy-" in full["Accounts"]
+    assert full["Packages"].startswith("haproxy on node-2")
+    assert "evnode_raft_*" in full["Firewall"] and "evnode_proxy_*" in full["Firewall"]
+    assert full["Ports to open"].endswith(
+        "9090 (clients), 9311 (proxy), 9310 (/leader and /metrics); from Prometheus and load balancers: 9310"
+    )
+
+
+def test_only_a_chain_that_prunes_gets_a_row_about_it() -> None:
+    assert "Pruning" in rows({"effective": {"pruning.pruning_mode": {"value": "all", "origin": "yaml"}}})
+    assert "Pruning" in rows(choices={"config": {"pruning.pruning_mode": "all"}})
+
+
+@pytest.mark.parametrize(
+    ("profile", "options", "sentences"),
+    [
+        ({}, {"has_proxy": True}, ["Clients wait for 5 to 8 s."]),
+        ({"client_ports": [9090]}, {}, ["Clients are refused for 5 to 8 s."]),
+        ({}, {"has_proxy": True, "state": "regroup"}, ["Clients wait for 5 to 10 s, then 5 to 8 s."]),
+        ({}, {"has_proxy": True, "is_peered": True}, []),
+        ({"longest_interval_s": 60.0}, {"has_proxy": True}, []),
+        ({}, {}, []),
+    ],
+)
+def test_the_headline_says_how_long_clients_wait(profile: t.Any, options: t.Any, sentences: list[str]) -> None:
+    assert plan(profile, **options).headline[2:] == sentences

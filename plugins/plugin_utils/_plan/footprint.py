@@ -1,0 +1,113 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The rows of a plan that list what the run leaves on the hosts, and which ports the operator has to open."""
+
+from __future__ import annotations
+
+import typing as t
+from collections.abc import Sequence
+
+from ...module_utils._member.client_proxy import proxy_user
+from ...module_utils._system.service_names import (
+    DA_MONITOR,
+    GONE_PEERS,
+    GUARD,
+    PROXY,
+    PROXY_RULES,
+    REPAIR,
+    WATCH,
+    watch_user,
+)
+from ...module_utils._types.profile import Profile
+from .._clients.hosts import read_hosts
+from .._clients.proxy import plan_proxy
+from .._run.run import Run
+
+
+class Footprint(t.TypedDict):
+    """``proxy_ports``: the intercepted ports. ``relayed``: those of them that listen on loopback only.
+
+    ``own_ports``: the ports of the proxies themselves. ``lacks_haproxy``: the hosts on which the package is installed.
+    """
+
+    raft_ports: Sequence[int]
+    has_raft_firewall: bool
+    has_self_repair: bool
+    watch_port: int
+    proxy_ports: Sequence[int]
+    relayed: Sequence[int]
+    own_ports: Sequence[int]
+    lacks_haproxy: Sequence[str]
+
+
+def read_footprint(run: Run) -> Footprint:
+    cluster, proxy = run.chain["cluster"], plan_proxy(run)
+    hosts = {name: host["proxy"] for name, host in read_hosts(run).items() if proxy.spec and "proxy" in host}
+    return {
+        "raft_ports": sorted((cluster["port"], cluster["handover_port"])),
+        "has_raft_firewall": run.settings.get("evnode_close_raft_ports"),
+        "has_self_repair": run.settings.get("evnode_self_repair"),
+        "watch_port": run.settings.get("evnode_watch_port"),
+        "proxy_ports": proxy.spec["ports"] if proxy.spec else [],
+        "relayed": proxy.relayed,
+        "own_ports": sorted({host["relay"]["port"] for host in hosts.values()}),
+        "lacks_haproxy": [name for name, host in hosts.items() if not host["has_haproxy"]],
+    }
+
+
+def describe_footprint(profile: Profile, footprint: Footprint, raft_port: int) -> dict[str, str]:
+    """Return the rows by label. One that does not apply is empty."""
+    accounts = [watch_user(profile["unit"]), *([proxy_user(profile["unit"])] if footprint["proxy_ports"] else [])]
+    lacking = ", ".join(footprint["lacks_haproxy"])
+    return {
+        "Services": _describe_services(profile["unit"], footprint),
+        "Packages": f"haproxy on {lacking}, with its own account and haproxy.service" if lacking else "",
+        "Accounts": f"{' and '.join(accounts)} on every member",
+        "Firewall": _describe_firewall(footprint, raft_port),
+        "Ports to open": _describe_ports(profile, footprint),
+    }
+
+
+def _describe_services(unit: str, footprint: Footprint) -> str:
+    repair = "DA monitor, restarts the node for self-repair" if footprint["has_self_repair"] else "DA monitor"
+    services = [
+        f"{GUARD} (kills a leader that would double-sign)",
+        f"{WATCH} and {GONE_PEERS} (failover)",
+        f"{DA_MONITOR} and {REPAIR} ({repair})",
+    ]
+    if footprint["has_raft_firewall"]:
+        services.append("raft-port (firewall)")
+    if footprint["proxy_ports"]:
+        services.append(f"{PROXY} and {PROXY_RULES} (HAProxy)")
+    return f"on every member, as evnode-NAME-{unit}: {', '.join(services)}. See docs/reference/files.md"
+
+
+def _describe_firewall(footprint: Footprint, raft_port: int) -> str:
+    sentences = []
+    if footprint["has_raft_firewall"]:
+        sentences.append(f"The nftables tables evnode_raft_* let only members reach port {raft_port}.")
+    if footprint["proxy_ports"]:
+        sentences.append(
+            f"The table evnode_proxy_* redirects port {_join(footprint['proxy_ports'])} to the proxy on port "
+            f"{_join(footprint['own_ports'])}. A drop-in for nftables.service keeps it loaded."
+        )
+    return " ".join(sentences)
+
+
+def _describe_ports(profile: Profile, footprint: Footprint) -> str:
+    watch_port = footprint["watch_port"]
+    purposes = {
+        "Raft": footprint["raft_ports"],
+        "P2P": [profile["ports"].get("p2p")],
+        "clients": [port for port in footprint["proxy_ports"] if port not in footprint["relayed"]],
+        "proxy": footprint["own_ports"] if footprint["relayed"] else [],
+        "/leader and /metrics": [watch_port],
+    }
+    between = ", ".join(f"{_join(ports)} ({purpose})" for purpose, ports in purposes.items() if any(ports))
+    monitoring = f"; from Prometheus and load balancers: {watch_port}" if watch_port else ""
+    return f"TCP, from the other members: {between}{monitoring}"
+
+
+def _join(ports: Sequence[object]) -> str:
+    return ", ".join(map(str, ports))
