@@ -1,6 +1,6 @@
 ---
 # Remove what the stages before the cutover installed on the joiners, above all the keys. Allowed only while the single
-# sequencer produces blocks, because cluster members need these files.
+# sequencer produces blocks, because cluster members need these files. evnode_uninstall cleans the sequencer's host too.
 - name: Remove keys and units from the joiners
   hosts: evnode_members
   strategy: ansible.builtin.linear

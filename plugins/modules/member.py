@@ -72,6 +72,8 @@ options:
         it implies V(unmanaged). Use it only while the chain runs with a single sequencer.
       - V(unmanaged) restores the sequencer's unit to its state before V(installed).
       - V(absent) removes the unit, the configuration and everything that V(services_installed) installed.
+      - V(uninstalled) removes the proxy, the services and the collection's accounts, and restarts no node. On the
+        sequencer's host, it fails if the node needs any of them.
     type: str
     required: true
     choices:
@@ -102,6 +104,7 @@ options:
       - cleaned_up
       - unmanaged
       - absent
+      - uninstalled
   role:
     description: V(sequencer) if the host has the original sequencer unit, V(joiner) if the collection creates the unit.
     type: str

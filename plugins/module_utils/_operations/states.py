@@ -446,7 +446,7 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     return done._replace(changes=[*changes, *done.changes, *(f"remove {path}" for path in records)])
 
 
-def uninstall(member: Member, check: bool) -> StateResult:
+def remove_joiner(member: Member, check: bool) -> StateResult:
     """Stop and disable the node, and remove what the collection has installed."""
 
     from .._clients import peering, proxy
@@ -468,6 +468,18 @@ def uninstall(member: Member, check: bool) -> StateResult:
         if not check:
             remove_tree(directory)
     return removed._replace(changes=[*changes, *removed.changes])
+
+
+def uninstall_collection(member: Member, check: bool) -> StateResult:
+    """Remove the services and accounts that a rollback and ``remove_joiner`` leave behind."""
+    from .uninstall import require_own_start, uninstall
+
+    if not member.me["sequencer"]:
+        return StateResult(uninstall(member, check=check))
+    require_own_start(member)
+    # A migration that ended before its cutover needs no rollback, but has left its records and its Raft firewall.
+    cleaned = clean_up_after_cluster(member, check)
+    return StateResult([*cleaned.changes, *uninstall(member, check=check)])
 
 
 STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
@@ -497,7 +509,8 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "firewall_removed": open_raft_port,
     "cleaned_up": clean_up_after_cluster,
     "unmanaged": restore_original_unit,
-    "absent": uninstall,
+    "absent": remove_joiner,
+    "uninstalled": uninstall_collection,
 }
 
 

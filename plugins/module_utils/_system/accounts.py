@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Create the system accounts of a node and its execution client."""
+"""Create and remove system accounts."""
 
 from __future__ import annotations
 
@@ -32,9 +32,22 @@ def create_account(user: str, group: str, home: str, *, check: bool) -> dict[str
     return missing
 
 
-def _run_or_raise(argv: list[str]) -> None:
+def remove_account(name: str, *, check: bool) -> bool:
+    """Remove a user and its group of the same name. Return whether either existed."""
+    existed = False
+    # userdel may remove the group too, so that is looked up afterwards.
+    for look_up, argv in ((pwd.getpwnam, ["userdel", "--", name]), (grp.getgrnam, ["groupdel", "--", name])):
+        try:
+            look_up(name)
+        except KeyError:
+            continue
+        existed = True
+        if not check:
+            _run_or_raise(argv, "remove it by hand")
+    return existed
+
+
+def _run_or_raise(argv: list[str], remedy: str = "create it by hand") -> None:
     result = run(argv)
     if result.rc != 0:
-        raise HaError(
-            f"{argv[0]} {argv[-1]} failed: {result.stderr.strip() or f'exit code {result.rc}'}; create it by hand"
-        )
+        raise HaError(f"{argv[0]} {argv[-1]} failed: {result.stderr.strip() or f'exit code {result.rc}'}; {remedy}")

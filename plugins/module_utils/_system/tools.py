@@ -27,7 +27,7 @@ PACKAGES = {
     **dict.fromkeys(_COREUTILS, Package("coreutils", "coreutils")),
     **dict.fromkeys(("busctl", "journalctl", "systemctl", "systemd-run"), Package("systemd", "systemd")),
     **dict.fromkeys(("findmnt", "prlimit", "setpriv"), Package("util-linux", "util-linux")),
-    **dict.fromkeys(("groupadd", "useradd"), Package("passwd", "shadow-utils")),
+    **dict.fromkeys(("groupadd", "groupdel", "useradd", "userdel"), Package("passwd", "shadow-utils")),
     **dict.fromkeys(("ip", "ss"), Package("iproute2", "iproute")),
     "grep": Package("grep", "grep"),
     "haproxy": Package("haproxy", "haproxy"),

@@ -35,6 +35,7 @@ from .._operations.restart import require_da_access, restart_order, restart_repo
 from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_warnings
 from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
+from .._operations.uninstall import check_uninstall
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
 from .._run.registered import Result
@@ -67,6 +68,7 @@ _DECLARED = (
     Decision(check_rollback, [Result.DISCOVERY_CHAIN, Result.ROLLBACK_STATUS]),
     Decision(check_rollback_config, [Result.DISCOVERY_CHAIN]),
     Decision(check_start, [Result.DISCOVERY_CHAIN]),
+    Decision(check_uninstall, [Result.DISCOVERY_CHAIN]),
     Decision(cutover_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
     Decision(describe_chain, [Result.DISCOVERY_SELF]),
     Decision(evaluate_inspection, [Result.PLAN_MEMBER]),

@@ -28,7 +28,7 @@ _BASE = Need(
     ("cat", "date", "dd", "env", "findmnt", "grep", "ip", "readlink", "rm", "sh", "sleep", "sync", "timeout"),
     "on every member",
 )
-_ACCOUNT = Need(("groupadd", "useradd"), "to create the service account")
+_ACCOUNT = Need(("groupadd", "groupdel", "useradd", "userdel"), "to manage the service accounts")
 _SEND_BINARY = Need(("id",), "to copy the binary to new members")
 _SEND_STORE = Need(("cp", "setpriv", "ssh-keygen", "sshd", "tar", "xargs"), "to serve the block store to new members")
 _FETCH_STORE = Need(("prlimit", "ssh", "ssh-keygen"), "to copy the block store")
@@ -44,7 +44,7 @@ TOOL_MISSING = declare_rule(
     BLOCK,
     WARN,
     why="A tool that this run needs is not installed on the host. It is an error if a stage would fail. The tools of "
-    "systemd, coreutils and util-linux and `ip` are always required, `useradd` and `groupadd` on new members, "
+    "systemd, coreutils and util-linux and `ip` are always required, the tools of `useradd` on new members, "
     "OpenSSH, `tar` and `xargs` with `evnode_seed: copy`, and `nft` with `evnode_intake_ports`. It is a warning if "
     "only a protection or a check would be missing: `nft` with `evnode_close_raft_ports`, `ss` and `ping`.",
     evidence="the `bin` and `sbin` directories in `/`, `/usr` and `/usr/local`.",

@@ -138,6 +138,7 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         ("rebuild", "evnode_rebuild"),
         ("maintenance", "evnode_maintenance"),
         ("halt", "evnode_halt"),
+        ("remove", "evnode_uninstall"),
     ):
         if not verbs and setting in given and run.settings.get(setting):
             raise HaError(

@@ -89,6 +89,7 @@ RULES = {
     "evnode_status_file": Rules(listed=False),
     "evnode_successor": Rules(),
     "evnode_take_over": Rules(once=True),
+    "evnode_uninstall": Rules(alike=True, once=True),
     "evnode_watch_port": Rules(alike=True, limits=_PORT),
     "evnode_wiped": Rules(alike=True, once=True),
 }

@@ -139,6 +139,11 @@ argument_specs:
           C(evnode_sequencer). Blocks that its store lacks are lost, and their heights are signed again.
         type: str
         default: ""
+      evnode_uninstall:
+        description: With C(remove) after a rollback, also remove the proxy and the services from the sequencer's host,
+          and the collection's accounts from all hosts. No node is restarted.
+        type: bool
+        default: false
       evnode_wiped:
         description: A lost member that a new host replaces without downtime. Set this only after the old host and every
           copy of its disk have been wiped or destroyed. Without it, the run creates a new cluster that the old host

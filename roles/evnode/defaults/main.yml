@@ -34,6 +34,7 @@ evnode_execution_service: "" # the execution client's unit; set it to copy its d
 evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process
 evnode_health_timeout: 60
 evnode_rollback_trust: "" # force a rollback from this host's block store, which can lose blocks
+evnode_uninstall: false # with remove: also remove the proxy, services and accounts from the sequencer's host
 evnode_approved_plan: "" # fingerprint of the approved plan; any other plan is refused
 evnode_take_over: false # take over the run lock from a controller that is gone but appears connected
 

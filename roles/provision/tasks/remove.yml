@@ -10,6 +10,30 @@
     quiet: true
   run_once: true
 
+- name: Check that the sequencer starts without the collection
+  when: evnode_uninstall | bool
+  any_errors_fatal: true
+  block:
+    - name: Check the sequencer's unit and settings
+      evnode.sequencer_ha.decide:
+        about: check_uninstall
+      run_once: true
+      register: provision_uninstall
+
+    - name: Check the sequencer's files
+      evnode.sequencer_ha.member:
+        state: uninstalled
+      check_mode: true
+      changed_when: false
+      when: evnode_is_sequencer
+
+    - name: Announce the uninstall
+      ansible.builtin.debug:
+        msg: "{{ provision_uninstall.notice }}"
+      run_once: true
+      vars:
+        stage_progress: true
+
 - name: Read the sequencer's keys to identify the copies
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.secrets
@@ -33,6 +57,11 @@
     state: absent
   when: not evnode_is_sequencer and evnode_execution_rpc | length > 0
 
+- name: Remove the collection's accounts from the joiner
+  evnode.sequencer_ha.member:
+    state: uninstalled
+  when: not evnode_is_sequencer and evnode_uninstall | bool
+
 - name: Report the remaining files
   ansible.builtin.assert:
     that:
@@ -42,7 +71,8 @@
       changed.
     success_msg: >-
       The keys, the unit and the configuration {{ 'would be' if ansible_check_mode else 'have been' }} removed from all
-      joiners. These remain: the binary, the service account, the genesis file and the blocks ({{ evnode_node.home }}),
+      joiners. These remain: the binary ({{ evnode_node.binary }}), the service account {{ evnode_node.user }}, the
+      genesis file and the blocks ({{ evnode_node.home }}),
       any backups (which can contain the signing key), any execution client that was installed before, and the unit's environment files
       ({{ evnode_node.environment_files | select('in', evnode_node.member_environment_files) | map('regex_replace', '^-', '')
           | join(', ') | default('none', true) }}).
@@ -50,3 +80,16 @@
   vars: # a host that failed, or was unreachable, is no longer in the play
     provision_left: "{{ groups['evnode_joiners'] | reject('in', ansible_play_hosts) | list }}"
   run_once: true
+
+# Last, because the joiners' proxies need its /leader.
+- name: Remove the proxy, services and accounts from the sequencer's host
+  evnode.sequencer_ha.member:
+    state: uninstalled
+  any_errors_fatal: true
+  when: evnode_is_sequencer and evnode_uninstall | bool
+
+- name: Report the files that every host keeps
+  ansible.builtin.debug:
+    msg: "{{ provision_uninstall.kept }}"
+  run_once: true
+  when: evnode_uninstall | bool and not ansible_check_mode
