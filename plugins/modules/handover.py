@@ -94,20 +94,61 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Cut over to the cluster
+# Tasks for all hosts of evnode_members, with become, after the stages prepare, config and clients.
+- name: Read the chain's state into discovery_chain, and generate discovery_handover_key
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.discovery
+
+- name: Acquire the run lock
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.lock
+
+- name: Write the Raft membership, and install the guard, the Raft firewall and the sequencer's drop-in
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.raft_bootstrap
+    tasks_from: prepare
+
+- name: Stop the sequencer, and start all members together
   evnode.sequencer_ha.handover:
     to: cluster
-    run: 20260101T120000Z
-    key: "{{ handover_key }}"
-    member: node-2
-    members: "{{ members }}"
-    port: 5002
-    cluster: 1
-    profile: "{{ sequencer }}"
-    raft_dir: /var/lib/ev-node/raft
+    run: "{{ discovery_chain.run }}"
+    key: "{{ discovery_handover_key }}"
+    member: "{{ inventory_hostname }}"
+    members: "{{ discovery_chain.cluster.members }}"
+    port: "{{ discovery_chain.cluster.handover_port }}"
+    cluster: "{{ discovery_chain.cluster.number }}"
+    raft_dir: "{{ discovery_chain.cluster.raft_dir }}"
+    profile: "{{ discovery_chain.sequencer }}"
     health: 60
-  no_log: true
-  register: handover_result
+  register: cutover
+  ignore_errors: true # a quorum suffices
+  ignore_unreachable: true
+
+- name: Release the run lock
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: release
+  ignore_unreachable: true
+
+- name: Check that the sequencer's host has committed the handover
+  ansible.builtin.assert:
+    that: receipt.outcome | default('unknown') == 'committed'
+    fail_msg: "The handover was not committed: {{ receipt.reason | default('there is no receipt') }}"
+  vars:
+    receipt: "{{ hostvars[groups['evnode_sequencer'][0]].cutover.receipt | default({}) }}"
+  run_once: true
+
+- name: Check that a quorum has the cluster's first block
+  ansible.builtin.assert:
+    that: healthy | length > groups['evnode_members'] | length // 2
+    fail_msg: "Only {{ healthy | length }} members have the first block. Run the rollback playbook."
+  vars:
+    healthy: >-
+      {{ groups['evnode_members'] | map('extract', hostvars) | selectattr('cutover.receipt.healthy', 'defined')
+         | map(attribute='cutover.receipt') | selectattr('outcome', 'eq', 'committed') | selectattr('healthy') | list }}
+  run_once: true
+
+# Then run the stages verify and finalize.
 """
 
 RETURN = r"""
@@ -129,6 +170,7 @@ receipt:
 
 import contextlib
 import ipaddress
+import re
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
@@ -210,9 +252,8 @@ def listen_addresses(node: dict[str, t.Any], *, of_sequencer: str, of_member: st
     rpc, p2p = (str(node["effective"][key]["value"]) for key in ("rpc.address", "p2p.listen_address"))
     host, port = split_address(rpc)
     endpoints = [({"": "0.0.0.0", "localhost": "127.0.0.1"}.get(host, host), port)]
-    _root, _family, p2p_host, transport, p2p_port, *_rest = f"{p2p}/////".split("/")
-    if transport == "tcp":
-        endpoints.append((p2p_host, p2p_port))
+    if tcp := re.match(r"/\w+/([^/]+)/tcp/(\d+)", p2p):
+        endpoints.append((tcp[1], tcp[2]))
     addresses = []
     for host, port in endpoints:
         with contextlib.suppress(ValueError):  # a host name, which only the node resolves

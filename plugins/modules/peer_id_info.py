@@ -36,10 +36,13 @@ options:
 EXAMPLES = r"""
 - name: Derive the peer ID
   evnode.sequencer_ha.peer_id_info:
-    node_key: /var/lib/ev-node/config/node_key.json
-    user: evnode
-    rpc_address: 127.0.0.1:7331
-  register: member_peer
+    node_key: "{{ node_home }}/config/node_key.json"
+    user: "{{ node_user }}"
+  register: node
+
+- name: Show the entry for p2p.peers
+  ansible.builtin.debug:
+    msg: "/ip4/{{ ansible_host }}/tcp/7676/p2p/{{ node.peer_id }}"
 """
 
 RETURN = r"""

@@ -75,16 +75,17 @@ options:
 """
 
 EXAMPLES = r"""
-- name: Measure the RTT to the other members
+- name: Measure the RTT from every host to the sequencer's host
   evnode.sequencer_ha.rtt_info:
     peers:
-      - name: node-2
-        address: 10.0.0.2
-      - name: node-3
-        address: 10.0.0.3
-    port: 5001
-    ports: [5001]
-  register: member_rtt
+      - name: "{{ groups['evnode_sequencer'][0] }}"
+        address: "{{ hostvars[groups['evnode_sequencer'][0]].ansible_host }}"
+  register: measured
+
+- name: Check that it responded, and show the highest RTT
+  ansible.builtin.assert:
+    that: measured.rtt[0].received > 0
+    success_msg: "RTT to {{ measured.rtt[0].peer }}: at most {{ measured.rtt[0].max_ms }} ms"
 """
 
 RETURN = r"""
