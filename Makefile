@@ -307,7 +307,7 @@ proxy-image:
 
 .PHONY: bench
 bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,bench) $(BIN)/python -m lab.bench $(call count,--runs) --against "$(AGAINST)"
+	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench $(call count,--runs) --against "$(AGAINST)"
 	$(MAKE) bench-clients
 
 .PHONY: bench-clients

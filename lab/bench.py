@@ -12,6 +12,7 @@ from __future__ import annotations
 import argparse
 import json
 import random
+import shutil
 import statistics
 import subprocess
 import sys
@@ -19,11 +20,13 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
+import yaml
+
 from lab import chain, fleet, machine
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings, from_environment
 from lab.testkit import history
-from lab.testkit.playbook import Controller
+from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
 
 OUTPUT_DIR = CHECKOUT / "build" / "bench"
 TODAY = "today"
@@ -63,10 +66,15 @@ def measure_restart(lab: Settings) -> float:
 
 
 def measure(lab: Settings, source: Path, directory: Path) -> dict[str, float]:
-    """Time every command on a new chain. Raise LabError if one fails or leaves the chain inconsistent."""
+    """Time every command on a new chain, with the example inventory.
+
+    Raise LabError if one fails or leaves the chain inconsistent.
+    """
     fleet.down(lab)
     chain.up(lab)
-    controller = Controller(lab, directory, cwd=source, collections=source / "collections")
+    shutil.rmtree(directory, ignore_errors=True)
+    settings = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
+    controller = Controller(lab, directory, cwd=source, collections=source / "collections", settings=settings)
     first, seconds = lab.hosts[0], {BASELINE: measure_restart(lab)}
     for name, arguments in COMMANDS.items():
         before = history.height(lab, first) or 1
