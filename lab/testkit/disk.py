@@ -9,7 +9,7 @@ import fnmatch
 import hashlib
 import os
 import stat
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from pathlib import Path
 
 from lab import image, machine
@@ -21,6 +21,7 @@ _VOLATILE_PATHS = (
     "var/lib/systemd/*",
     "var/lib/sudo/*",
     "var/cache/ldconfig/*",
+    "var/tmp/systemd-private-*-systemd-*.service-*",
     "home/operator/.ansible*",
     "etc/evnode-ha/*/raft/*da-start.env*",  # the DA monitor keeps it up to date
 )
@@ -144,3 +145,18 @@ class Baseline:
     def changes(self) -> list[str]:
         """Describe what has changed since the snapshot."""
         return difference(self._before, self._capture())
+
+    def find_new_files(self, kept: Sequence[str], kept_on_joiners: Sequence[str]) -> list[str]:
+        """Return the paths that the snapshot lacks, except these, their contents and their parent directories.
+
+        A path that the image has is not new, such as /etc/passwd.
+        """
+        lower, found = image.path(self._lab.cache, self._lab.image), []
+        for key in sorted(self._capture().keys() - self._before.keys()):
+            host, _colon, name = key.partition(":")
+            path = Path(name)
+            allowed = [*kept, *(kept_on_joiners if host != self._lab.hosts[0].name else ())]
+            is_kept = any(path.is_relative_to(each) or Path(each).is_relative_to(path) for each in allowed)
+            if not is_kept and not os.path.lexists(lower / name.lstrip("/")):
+                found.append(key)
+        return found

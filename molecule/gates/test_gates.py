@@ -9,6 +9,7 @@ import contextlib
 from collections.abc import Callable, Iterator, Sequence
 
 import pytest
+import yaml
 
 from lab import fleet, machine, network
 from lab.rpc import Block
@@ -16,6 +17,7 @@ from lab.settings import Host, Settings
 from lab.shell import cache_until_resized, wait_for
 from lab.testkit import guard, history
 from lab.testkit.disk import runtime_state
+from lab.testkit.examples import read_example
 from lab.testkit.playbook import Controller, Outcome, PlaybookRun
 
 HOSTS = 3
@@ -91,6 +93,13 @@ def leave_a_failed_handover(lab: Settings, host: Host) -> None:
     machine.execute(host, ["systemctl", "kill", "--signal=SIGKILL", unit])
 
 
+def list_protections(lab: Settings, host: Host) -> list[str]:
+    """Return the Raft firewall's loaded tables, and the guard if it runs."""
+    is_guarded = f"systemctl is-active --quiet evnode-guard-{lab.layout.unit}"
+    script = f"nft list tables | grep -o 'evnode_raft.*'; {is_guarded} && echo guard"
+    return machine.execute(host, ["sh", "-c", script], check=False).stdout.split()
+
+
 @pytest.mark.extended
 def test_fewer_forks_than_members_is_refused(lab: Settings, controller: Controller, chain_so_far: list[Block]) -> None:
     """The others would time out before the last member's task has started."""
@@ -142,6 +151,7 @@ def test_cutover_aborts_if_a_joiner_is_partitioned_before_the_commit(
     receipt = history.receipt(lab, first)
     assert receipt["outcome"] == "aborted" and victim.name in receipt["reason"]
     assert "committed" not in history.events(lab, first)[known:]
+    assert list_protections(lab, first) == list_protections(lab, other) == []
     note(f"cut off: {receipt['reason']}")
 
 
@@ -189,6 +199,8 @@ def test_the_same_command_succeeds_afterwards(
     kept = history.blocks(lab, lab.hosts[-1], 1, chain_so_far[-1].height)
     assert kept == chain_so_far
     assert len(fleet.status(lab)["cut"]) == 0
+    # Without finalize: two tables and the guard.
+    assert [len(list_protections(lab, host)) for host in lab.hosts] == [3] * HOSTS
     note(f"cutover and verify after all of that: {outcome.seconds:.0f} s")
 
 
@@ -210,3 +222,18 @@ def test_member_lost_during_rollback_learns_the_outcome(
     assert "The single sequencer is producing" in outcome.text, outcome.tail()
     assert history.single_problems(lab, chain_so_far, cluster=True) == []
     note(f"{victim.name} lost on the way back: {outcome.seconds:.0f} s, exit code {outcome.code}")
+
+
+@pytest.mark.extended
+def test_the_example_of_the_handover_module_creates_a_cluster(lab: Settings, controller: Controller) -> None:
+    controller.run_tags("rollback")
+    controller.run_tags("prepare,config,clients")
+    playbook = controller.directory / "example.yml"
+    playbook.write_text(
+        yaml.safe_dump([{"hosts": "evnode_members", "become": True, "tasks": read_example("handover")}])
+    )
+    outcome = Controller(lab, controller.directory / "example", playbook=str(playbook)).run("example")
+    assert outcome.code == 0, outcome.errors()
+    receipt = history.receipt(lab, lab.hosts[0])
+    assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
+    assert "Health: healthy" in controller.run_tags("verify,finalize").text

@@ -13,16 +13,19 @@ import time
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
-from lab import machine
+from lab import fleet, machine
 from lab.shell import wait_for
 from lab.testkit import front_ends, history, partial_faults, power, stalled_leader, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
+from lab.testkit.disk import Baseline
+from lab.testkit.footprint import Item, find_unplanned, read_footprint
 
 HOSTS = 3
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 PACKAGES = front_ends.PACKAGES if EXTENDED else "haproxy"
 NGINX_PORTS = (front_ends.HOST_PORT, front_ends.CONTAINER_PORT) if EXTENDED else ()
 SETTINGS = {"evnode_client_proxy": True}
+UNINSTALL = ("-e", "evnode_uninstall=true")
 
 
 def sh(host, script):
@@ -70,12 +73,19 @@ def run_unnoticed(lab, controller, note):
     return run
 
 
-@pytest.fixture(scope="module", autouse=True)
-def _prepared(lab, controller):
+@pytest.fixture(scope="module")
+def first_state(lab):
     if NGINX_PORTS:
         front_ends.start_on_host(lab.hosts[0])
         front_ends.start_in_container(lab, lab.hosts[0])
-    assert "A proxy on every member sends clients of TCP port 9090" in controller.run_tags("prepare").text
+    return read_footprint(lab), Baseline(lab)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def plan(controller, first_state):
+    text = controller.run_tags("prepare").text
+    assert "A proxy on every member sends clients of TCP port 9090" in text
+    return text.partition("Migrate node-1 to")[2].partition("To apply the plan")[0]
 
 
 @pytest.mark.extended
@@ -92,6 +102,16 @@ def test_migration(lab, run_unnoticed):
     outcome = run_unnoticed("migrate", "--tags", "cutover,finalize", nginx_ports=NGINX_PORTS)
     assert "The proxy held requests for" in outcome.text
     assert sh(lab.hosts[0], "systemctl is-active haproxy") == "active\n"
+    assert "needs a restart" not in outcome.text
+    # A restart of the leader's watch service would hold the clients a second time.
+    log = sh(lab.hosts[0], f"journalctl --output=cat --unit=evnode-watch-{lab.layout.unit}")
+    assert "Started" not in log.partition("event=elected")[2] and "event=elected" in log, log
+
+
+def test_the_plan_accounts_for_everything_that_the_hosts_have_gained(lab, plan, first_state):
+    assert find_unplanned(lab, plan, first_state[0]) == []
+    unplanned = find_unplanned(lab, "", first_state[0])
+    assert {item.kind for item in unplanned} == {"unit", "drop-in", "account", "table", "port"}
 
 
 @pytest.mark.extended
@@ -204,3 +224,31 @@ def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):
     for host in lab.hosts:
         assert sh(host, "find /etc -name '*evnode-proxy*' -o -name 'evnode-intercept*' -o -name 'evnode-watch*'") == ""
         assert sh(host, "systemctl list-units --all --no-legend 'evnode-proxy*' 'evnode-intercept*'") == ""
+
+
+def test_uninstall_leaves_only_what_it_lists(lab, controller, first_state):
+    (footprint, files), sequencer, layout = first_state, lab.hosts[0], lab.layout
+    controller.run_tags("clients")
+    pids = machine.pids(sequencer, f"{layout.unit}.service")
+    outcome = controller.run_tags("remove", *UNINSTALL)
+    assert machine.pids(sequencer, f"{layout.unit}.service") == pids
+    assert outcome.text.index("/leader and /metrics on port") < outcome.text.index("Stop and disable the node")
+    assert "Health: healthy" in outcome.text, outcome.tail()
+    # An earlier test has started nftables.service, whose own rules have this table.
+    gained = {item for item in read_footprint(lab) - footprint if item.name != "filter"}
+    assert gained == {Item(host.name, "account", layout.user) for host in lab.hosts[1:]}
+    state, on_joiners = f"/var/lib/evnode-ha/{layout.unit}", [layout.home, layout.binary]
+    assert all(path in outcome.text for path in (state, *on_joiners))
+    assert files.find_new_files([state], on_joiners) == []
+
+
+@pytest.mark.extended
+def test_the_uninstalled_sequencer_reboots_and_is_migrated_again(lab, controller):
+    assert controller.run_tags("remove", *UNINSTALL).count("changed") == 0
+    blocks = history.blocks(lab, lab.hosts[0], 1, history.height(lab, lab.hosts[0]))
+    machine.shutdown(lab.hosts[0])
+    fleet.power_on(lab, lab.hosts[:1])
+    history.wait_for_height(lab, blocks[-1].height + 5, lab.hosts[:1])
+    outcome = controller.run("migrate-again")
+    assert outcome.code == 0 and "Health: healthy" in outcome.text, outcome.tail()
+    assert history.blocks(lab, lab.hosts[1], 1, blocks[-1].height) == blocks
