@@ -43,6 +43,8 @@ if t.TYPE_CHECKING:
 POLL_INTERVAL_S = 0.02
 CATCH_UP_TIMEOUT_S = 3.0
 """Seconds that a member waits for a missing block while the chain or its cluster is waiting for that member."""
+FOLLOWERS_TIMEOUT_S = 0.25
+"""Seconds by which a leader leaves its cluster later than the followers, at most. It is shorter than a lease."""
 
 
 class HostError(HaError):
@@ -308,6 +310,7 @@ class Machine:
                 time.sleep(POLL_INTERVAL_S / 4)
             self.marks["block"] = boot_clock()
             record.write(settings, record.OPEN, n)
+            self._let_followers_stop_first()
             with fence.hold(settings.unit, settings.run_dir):
                 systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
                 self.marks["stopped"] = boot_clock()
@@ -320,6 +323,22 @@ class Machine:
         except HaError as exc:
             return Failed(exc.message)
         return Paused()
+
+    def _let_followers_stop_first(self) -> None:
+        """On the leader, wait briefly until the other participants have closed their Raft ports.
+
+        A node that stops passes its leadership on. A member that gets it while the others stop cannot replicate its
+        first entry, and exits only when its lease has expired. With fast blocks, the next one would have that effect.
+        """
+        settings = self.settings
+        if settings.block_time < 2 * FOLLOWERS_TIMEOUT_S or self.mode() != "raft":
+            return
+        deadline = boot_clock() + FOLLOWERS_TIMEOUT_S
+        others = [address for name, address in self._raft_addresses().items() if name != settings.member]
+        with contextlib.suppress(RpcError):
+            is_leader = (self.client.raft_node() or {}).get("is_leader")
+            while is_leader and boot_clock() < deadline and election.listening(others):
+                time.sleep(POLL_INTERVAL_S / 2)
 
     # -- block N
 

@@ -354,6 +354,25 @@ def test_member_leaves_its_cluster_after_the_requested_block(scene):
     assert record.begin(env.settings) == Begin("open", 20)
 
 
+@pytest.mark.parametrize(
+    ("is_leader", "block_time", "polls"), [(True, 2 * TIMEOUT_S, 3), (True, 2 * TIMEOUT_S - 1, 0), (False, 1000, 0)]
+)
+def test_the_leader_leaves_after_the_followers_unless_blocks_are_fast(scene, monkeypatch, is_leader, block_time, polls):
+    env = scene("node-2", "single")
+    env.host.settings = dataclasses.replace(env.settings, block_time=block_time)
+    env.node.raft_node = lambda: {"is_leader": is_leader}
+    running_at_polls = []
+
+    def listening(others):
+        running_at_polls.append((len(others), env.node.runs_as))
+        return 3 - len(running_at_polls)
+
+    monkeypatch.setattr(host, "FOLLOWERS_TIMEOUT_S", TIMEOUT_S)
+    monkeypatch.setattr(host.election, "listening", listening)
+    assert env.host.pause(1, NOT_CANCELLED) == Paused()
+    assert running_at_polls == [(2, "raft")] * polls
+
+
 def test_member_that_has_the_requested_block_does_not_wait_for_another(scene):
     env = scene("node-2", "single", block_time=1000)
     env.node.state = mock.Mock(side_effect=[{"height": 20}])
