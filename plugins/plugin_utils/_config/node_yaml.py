@@ -13,6 +13,8 @@ The node's account may write the file, and the controller parses it, so size, de
 from __future__ import annotations
 
 import codecs
+import copy
+import functools
 import json
 import re
 from collections.abc import Iterator, Mapping
@@ -149,6 +151,11 @@ def load(source: str | bytes) -> dict[str, object]:
 
     Raises NodeYamlError if the node would ignore the file, NodeYamlLimitError if only the collection refuses it.
     """
+    return copy.deepcopy(_parse(source))
+
+
+@functools.lru_cache(maxsize=16)  # one task compares the same few files many times
+def _parse(source: str | bytes) -> dict[str, object]:
     if len(source) > MAX_BYTES:
         raise NodeYamlLimitError(f"it is larger than {MAX_BYTES >> 10} KiB")
     try:

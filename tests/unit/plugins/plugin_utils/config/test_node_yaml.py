@@ -136,3 +136,8 @@ def test_oversized_or_deeply_nested_file_is_refused_in_one_sentence(text: str, r
         node_yaml.load(text.encode())
     assert len(caught.value.message) < 120
     assert "the node can read this file" in caught.value.consequence
+
+
+def test_a_caller_cannot_change_what_the_next_one_loads() -> None:
+    node_yaml.load(b"da: {address: a}")["da"]["address"] = "b"
+    assert node_yaml.load(b"da: {address: a}") == {"da": {"address": "a"}}
