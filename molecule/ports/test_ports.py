@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import dataclasses
 import re
-import socket
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -20,13 +19,13 @@ from lab.shell import wait_for
 from lab.testkit import history, power
 from lab.testkit.playbook import Controller
 
-# Connects as Raft does, from the address that the kernel chooses.
+# Connects as Raft does, from the address that the kernel chooses unless the first argument names one.
 CONNECT = """
 import socket, sys
-for target in sys.argv[1:]:
+for target in sys.argv[2:]:
     host, port = target.rsplit(":", 1)
     try:
-        socket.create_connection((host, int(port)), 5).close()
+        socket.create_connection((host, int(port)), 5, (sys.argv[1], 0)).close()
         print(target)
     except ConnectionRefusedError:
         pass
@@ -34,11 +33,11 @@ for target in sys.argv[1:]:
 RESTORED_S = 60
 
 
-def reached(lab: Settings, source: Host, targets: Sequence[Host]) -> set[str]:
+def reached(lab: Settings, source: Host, targets: Sequence[Host], source_address: str = "") -> set[str]:
     """The hosts of which at least one Raft port takes a connection from another host; the others refuse it."""
     first = lab.layout.ports["raft"]
     addresses = {f"{host.address}:{port}": host.name for host in targets for port in (first, first + 1)}
-    answers = machine.execute(source, ["python3", "-c", CONNECT, *addresses]).stdout.split()
+    answers = machine.execute(source, ["python3", "-c", CONNECT, source_address, *addresses]).stdout.split()
     return {addresses[address] for address in answers}
 
 
@@ -188,9 +187,13 @@ def test_new_members(lab: Settings, controller: Controller) -> None:
     assert [handover["to"] for handover in controller.report()["handovers"]] == ["single sequencer", "cluster"]
     assert problems(lab, lab.hosts, None) == []
     assert all(map(rules, lab.hosts))
-    for host in lab.hosts:  # the lab machine is the only one left that is not a member
-        with pytest.raises(ConnectionRefusedError):
-            socket.create_connection((host.address, lab.layout.ports["raft"] + 1), 5).close()
+    # Every host is a member now, so one of them connects from an address that no rule knows.
+    source, stranger = lab.hosts[4], lab.hosts[4].address.rpartition(".")[0] + ".250"
+    machine.execute(source, ["ip", "address", "add", f"{stranger}/32", "dev", "eth0"])
+    try:
+        assert reached(lab, source, lab.hosts[:4], stranger) == set()
+    finally:
+        machine.execute(source, ["ip", "address", "del", f"{stranger}/32", "dev", "eth0"])
 
 
 def test_a_rollback_removes_the_rules_and_leaves_the_other_chain_alone(
