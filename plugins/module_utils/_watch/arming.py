@@ -17,7 +17,7 @@ from .._system.json_text import parse_json
 from .._system.paths import RAFT_STATE
 from .._system.trusted_path import from_unit, join, parent
 from .config import WatchConfig
-from .leader import is_member
+from .leader import is_member, read_mode
 
 
 class Monitor(t.Protocol):
@@ -33,7 +33,7 @@ class ArmedDuty:
         self._monitor: Monitor | None = None
 
     def poll(self) -> None:
-        if not is_member(self._config):
+        if not is_member(self._config, read_mode(self._config)):
             self._monitor = None
         elif self._monitor:
             self._monitor.poll()

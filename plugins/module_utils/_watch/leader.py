@@ -41,7 +41,7 @@ def read_role(config: WatchConfig) -> Mode | None:
 def _ask_role(config: WatchConfig, timeout: float) -> Mode | None:
     mode, node = read_mode(config), NodeClient(config.rpc_address, timeout=timeout)
     # A node without Raft logs a panic for each request for its role.
-    if is_member(config):
+    if is_member(config, mode):
         return Mode.RAFT if (node.raft_node() or {}).get("is_leader") else None
     if mode == Mode.SINGLE or (not mode and config.is_sequencer_host):
         node.state()
@@ -53,9 +53,8 @@ def read_mode(config: WatchConfig) -> str:
     return os.path.basename(read_link(config.switch) or "")
 
 
-def is_member(config: WatchConfig) -> bool:
+def is_member(config: WatchConfig, mode: str) -> bool:
     """Return whether the node runs with Raft. A member may have lost its mode link."""
-    mode = read_mode(config)
     return mode == Mode.RAFT or (not mode and bool(config.raft_logs) and _serves_raft(config))
 
 
