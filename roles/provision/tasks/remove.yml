@@ -10,7 +10,7 @@
     quiet: true
   run_once: true
 
-- name: Check that the sequencer starts without the collection
+- name: Check that the sequencer can still be restarted after the uninstall
   when: evnode_uninstall | bool
   any_errors_fatal: true
   block:
@@ -88,7 +88,7 @@
   any_errors_fatal: true
   when: evnode_is_sequencer and evnode_uninstall | bool
 
-- name: Report the files that every host keeps
+- name: List the files and packages that the uninstall does not remove
   ansible.builtin.debug:
     msg: "{{ provision_uninstall.kept }}"
   run_once: true
