@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Generate the tables of checks and settings in the manual from their declarations. ``--check`` only compares."""
+"""Generate the tables of checks, settings and actions from their declarations. ``--check`` only compares."""
 
 from __future__ import annotations
 
@@ -21,6 +21,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.type
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import da as da_health
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import preflight
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.actions import ACTIONS, Absence
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.rules import RULES as SETTING_RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
 
 DOCS = Path(__file__).parents[1] / "docs"
@@ -52,8 +54,22 @@ def settings() -> Iterator[str]:
     """Yield a table of all settings with their defaults."""
     yield "\n| Setting | Default | Description |\n|---|---|---|\n"
     for name, spec in sorted(specs().items()):
-        default = json.dumps(spec["default"]) if "default" in spec else "per member"
-        yield f"| `{name}` | {f'`{default}`' if 'default' in spec else default} | {_markdown(spec['description'])} |\n"
+        default = f"`{json.dumps(spec['default'])}`" if "default" in spec else "per member"
+        mark = "*Single-run.* " if SETTING_RULES[name].once else ""
+        yield f"| `{name}` | {default} | {mark}{_markdown(spec['description'])} |\n"
+    yield "\n"
+
+
+def actions() -> Iterator[str]:
+    """Yield a table of what the actions do while a member is unavailable."""
+    labels = {Absence.REFUSED: "Refused", Absence.IF_SPARE: "If spare", Absence.UNCHECKED: "Own rules"}
+    rows: dict[str, list[str]] = {}
+    for name, action in ACTIONS.items():
+        halted = "Allowed" if action.during_halt else "Refused"
+        cells = f"{labels[action.unreachable]} | {labels[action.in_maintenance]} | {halted}"
+        rows.setdefault(cells, []).append(f"`{name}`")
+    yield "\n| Playbook | Host unreachable | Member in maintenance | Chain halted |\n|---|---|---|---|\n"
+    yield from (f"| {', '.join(names)} | {cells} |\n" for cells, names in rows.items())
     yield "\n"
 
 
@@ -63,7 +79,7 @@ def _markdown(description: Any) -> str:
     return re.sub(r"\b[CVO]\((?:main:)?([^)]*)\)", r"`\1`", " ".join(text.split())).replace("|", r"\|")
 
 
-PAGES = {"reference/checks.md": checks, "reference/settings.md": settings}
+PAGES = {"reference/checks.md": checks, "reference/settings.md": settings, "reference/playbooks.md": actions}
 
 
 def main() -> None:
