@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import importlib
 import re
 import subprocess
 import sys
@@ -65,9 +66,34 @@ def test_upgrade_page_lists_every_released_commit() -> None:
     assert sorted(listed) == sorted(path.stem for path in (CHECKOUT / "tests" / "unit" / "released").glob("*.json"))
 
 
-def test_readme_links_to_every_page() -> None:
-    linked = {CHECKOUT / link.partition("#")[0] for link in links(CHECKOUT / "README.md")}
-    assert set(DOCS.rglob("*.md")) - linked == set()
+def test_index_links_to_every_page() -> None:
+    index = DOCS / "README.md"
+    linked = {DOCS / link.partition("#")[0] for link in links(index)}
+    assert set(DOCS.rglob("*.md")) - linked == {index}
+
+
+def test_readme_quotes_its_results_from_the_measurements() -> None:
+    section = TEXTS[CHECKOUT / "README.md"].partition("## Measured results")[2].partition("\n## ")[0]
+    rows = {line for line in section.splitlines() if line.startswith("|")}
+    assert rows and rows <= set(TEXTS[DOCS / "reference" / "measurements.md"].splitlines())
+
+
+def test_published_references_still_resolve() -> None:
+    lines = Path(__file__).with_name("anchors.txt").read_text(encoding="utf-8").splitlines()
+    references = [line for line in lines if not line.startswith("#")]
+    assert references
+    assert [reference for reference in references if not resolves(reference, CHECKOUT / "README.md")] == []
+
+
+def test_references_that_are_built_from_a_constant_resolve() -> None:
+    references = set()
+    for path in (CHECKOUT / "plugins").rglob("*.py"):
+        for constant, anchor in re.findall(r"\{([A-Z_]+)\}(#[\w-]+)", path.read_text(encoding="utf-8")):
+            name = ".".join(path.relative_to(CHECKOUT).with_suffix("").parts)
+            module = importlib.import_module(f"ansible_collections.evnode.sequencer_ha.{name}")
+            references.add(getattr(module, constant) + anchor)
+    assert references
+    assert [reference for reference in references if not resolves(reference, CHECKOUT / "README.md")] == []
 
 
 def test_references_in_code_and_configuration_resolve() -> None:
