@@ -32,6 +32,8 @@ def draw(record: Record, title: str, path: Path) -> None:
         times, seconds = minutes(each.at for each in requests), [each.seconds for each in requests]
         latency.semilogy(times, seconds, style, markersize=size, label=f"{len(requests):,} {label}")
     latency.set_ylabel("Client latency (s)")
+    for axes in (blocks, latency):
+        axes.yaxis.set_major_formatter("{x:g}")
     latency.legend(loc="upper left", bbox_to_anchor=(1, 1))
     for event in record.events:
         began, ended, healthy = minutes([event.began_at, event.ended_at, event.healthy_at or event.ended_at])
