@@ -13,11 +13,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, RULES, as_sentence
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import (
-    ends_with_command,
-    typed_command,
-)
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import da as da_health
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import preflight
@@ -33,21 +29,13 @@ DECLARED_BY = (da_health, preflight, verify)
 
 def checks() -> Iterator[str]:
     """Yield the table of all checks that can fail, then a section for each check with a multi-step remedy."""
-    yield "\n| Check | Severity | Remedy | Why it matters | Evidence |\n|---|---|---|---|---|\n"
+    yield "\n| Check | Severity | Why it matters |\n|---|---|---|\n"
     rules = sorted(rule for rule in RULES.values() if rule.severities != (OK,))
     for rule in rules:
         anchor = f"[`{rule.id}`](#{rule.id})" if rule.steps else f'<a id="{rule.id}"></a>`{rule.id}`'
-        remedy = _name_playbooks(as_sentence(rule.remedy))
-        yield f"| {anchor} | {', '.join(rule.severities)} | {remedy} | {rule.why} | {rule.evidence} |\n"
+        yield f"| {anchor} | {', '.join(rule.severities)} | {rule.why} |\n"
     yield from (f"\n### {rule.id}\n\n{rule.steps}\n" for rule in rules if rule.steps)
     yield "\n"
-
-
-def _name_playbooks(text: str) -> str:
-    """Remedies have whole commands, and the manual only names their playbooks."""
-    period = "." if ends_with_command(text) else ""
-    command = rf"{re.escape(typed_command())}(?: --tags (\w+))?((?: -e \S+)*)"
-    return re.sub(command, lambda found: f"`{found[1] or 'migrate'}{found[2]}`", text) + period
 
 
 def settings() -> Iterator[str]:

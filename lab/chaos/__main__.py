@@ -1,7 +1,11 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m lab.chaos`: run cases in parallel labs, print a line as each finishes, and a table at the end."""
+"""`python -m lab.chaos`: run cases in parallel labs, print a line as each finishes, and a table at the end.
+
+START=restarted,led and FAULT=stall,overload select starting points and faults. Without a count, the controller is
+killed once at each injection point. The results, and the logs of failed cases, are in build/chaos.
+"""
 
 from __future__ import annotations
 

@@ -10,6 +10,9 @@ All stores end at block N, and the Raft logs have no block. What ev-node does de
 
 Two different blocks N+1 must never become visible. The collection's rule decides when the first leader may restart.
 A second leader that exits within the same seconds is not modelled.
+
+To see the double-signing on a real cluster without the restart delay, freeze the followers for 0.5 s, 3 ms after a
+block is begun.
 """
 
 from __future__ import annotations

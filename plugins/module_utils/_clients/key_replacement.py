@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Replace a proxy's key that version 1.2.0 has disclosed. docs/design/clients.md#key-replacement has the steps."""
+"""Replace a proxy's key that version 1.2.0 has disclosed.
+
+Each step ends on all members before the next begins, so every key in use is always admitted: record both keys, reload
+without the CLI and admit both, send the new key, admit only the new keys. See docs/design/clients.md#key-replacement.
+"""
 
 from __future__ import annotations
 

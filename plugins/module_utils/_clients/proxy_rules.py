@@ -2,7 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Render the nftables rules that hand clients to the proxy, and pause new connections while it is replaced."""
+"""Render the nftables rules that hand clients to the proxy, and pause new connections while it is replaced.
+
+Another member's proxy has the same address as the programs and containers on that member, so it cannot be exempted
+while those have to be intercepted.
+"""
 
 from __future__ import annotations
 

@@ -15,14 +15,14 @@ import typing as t
 
 from . import protocol as p
 
-LISTEN = "listen"
-CLOSING = "closing"
-FREEZING = "freezing"
-PAUSING = "pausing"
-AGREE = "agree"
-COMMITTING = "committing"
-COMMITTED = "committed"
-RETURNING = "returning"
+LISTEN = "listen"  # until every participant reports that it is ready
+CLOSING = "closing"  # until the accepted transactions are in blocks
+FREEZING = "freezing"  # until there is a last block to stop after
+PAUSING = "pausing"  # until all members have left the cluster; only in a rollback
+AGREE = "agree"  # until all members hold block N
+COMMITTING = "committing"  # until the rename is on disk
+COMMITTED = "committed"  # until every participant has confirmed the commit
+RETURNING = "returning"  # until the node has its previous role again
 DONE = "done"
 
 BEFORE_THE_COMMIT = (LISTEN, CLOSING, FREEZING, PAUSING, AGREE, COMMITTING)

@@ -5,6 +5,9 @@
 """Detect a block that a former leader's execution client has executed, but that the cluster has not committed.
 
 ev-reth builds the cluster's block on the state of the abandoned one, and then rejects it.
+
+ev-node would have reused an equal block, so a client that rejects the height of its own head has another one. Its
+repair needs no turn, because no other member repairs itself while this one is out of sync.
 """
 
 from __future__ import annotations

@@ -12,6 +12,9 @@ store at once, whichever key they have.
 
 The store and the link are swapped by renames while the node is running, as the node's account. After every step both
 paths resolve to the store, and a call resumes where an earlier one was interrupted.
+
+Other layouts are worse. ``unsafe-clean`` would empty a ``data`` directory of links, the immutable attribute is not
+available everywhere, and a tool that manages ``config`` would delete a store inside it on all members at once.
 """
 
 from __future__ import annotations

@@ -9,6 +9,9 @@ transient unit, so it continues if the Ansible run is interrupted. If its proces
 and if that fails too, the pause timer does. The node's own files are only read.
 
 If the cluster stops producing blocks without this member, the process exits, which starts the node in the same way.
+
+A database may replace, rename, truncate or delete files meanwhile. It must not rename a directory, because the files in
+it would not count as changed. reth changes db/mdbx.dat with every block, but no finished static file or table.
 """
 
 from __future__ import annotations

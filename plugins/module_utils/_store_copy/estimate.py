@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Estimate the stop and the disk space that a checkpoint needs, before anything is copied."""
+"""Estimate the stop and the disk space that a checkpoint needs, before anything is copied.
+
+Preflight does not measure the disk's speed, because that would load the sequencer's disk.
+"""
 
 from __future__ import annotations
 

@@ -20,6 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs imp
 
 CHECKOUT = Path(__file__).parents[3]
 DOCS = CHECKOUT / "docs"
+MAX_WORDS = 70_000
 PATTERNS = ("*.md", "awx/*.md", "docs/**/*.md", "lab/**/*.md", "roles/*/*.md")
 PAGES = sorted(page for pattern in PATTERNS for page in CHECKOUT.glob(pattern))
 TEXTS = {page: page.read_text(encoding="utf-8") for page in PAGES}
@@ -148,7 +149,6 @@ def test_every_key_of_evnode_overrides_is_listed() -> None:
     assert sorted(re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)) == sorted(keys)
 
 
-def test_every_scenario_is_listed() -> None:
-    section = TEXTS[DOCS / "design" / "testing.md"].partition("## Scenarios")[2].partition("\n## ")[0]
-    listed = re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)
-    assert sorted(listed) == sorted(path.parent.name for path in (CHECKOUT / "molecule").glob("*/molecule.yml"))
+def test_the_manual_does_not_grow_back() -> None:
+    """If this fails, move a section's detail beside its code. Do not compress sentences."""
+    assert sum(len(TEXTS[page].split()) for page in DOCS.rglob("*.md")) <= MAX_WORDS

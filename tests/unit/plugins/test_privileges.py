@@ -5,7 +5,7 @@
 """Code that can use root's privileges on a path exists only in the places listed in ``privileged_code.txt``.
 
 The type checker keeps unchecked paths out of ``_system/files.py``. These tests list the ways around it. Before you add
-a line to that file, read "Rules for contributors" in ``docs/design/security.md``.
+a line to that file, read "Use a path as root" in ``CONTRIBUTING.md``.
 """
 
 from __future__ import annotations
