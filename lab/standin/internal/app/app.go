@@ -15,6 +15,7 @@ import (
 	"sync"
 
 	"evnode.dev/standin/internal/kvdb"
+	"evnode.dev/standin/internal/release"
 )
 
 const prefix = "kv/"
@@ -75,6 +76,10 @@ func (a *App) Execute(height, _ uint64, txs [][]byte) ([]byte, error) {
 			return nil, err
 		}
 		a.hash = a.root()
+	}
+	if release.Is(release.StateRoot) {
+		changed := sha256.Sum256(a.hash)
+		return changed[:], nil
 	}
 	return a.hash, nil
 }

@@ -66,6 +66,18 @@ func (c *Client) Head(ctx context.Context) (uint64, error) {
 	return height, nil
 }
 
+// OfferWebSocket sends the request with which a subscription begins, and ignores the response.
+func (c *Client) OfferWebSocket(ctx context.Context) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, c.url, nil)
+	if err != nil {
+		return
+	}
+	request.Header.Set("Upgrade", "websocket")
+	if response, err := c.http.Do(request); err == nil {
+		_ = response.Body.Close()
+	}
+}
+
 func (c *Client) call(ctx context.Context, result any, method string, params ...any) error {
 	body, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": 1, "method": method, "params": append([]any{}, params...)})
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"evnode.dev/standin/internal/chainstore"
 	"evnode.dev/standin/internal/ledger"
 	"evnode.dev/standin/internal/raftnode"
+	"evnode.dev/standin/internal/release"
 	"evnode.dev/standin/internal/signer"
 )
 
@@ -99,6 +100,9 @@ func (p *producer) produceBlocks(ctx context.Context) error {
 		return nil
 	}
 	due := time.NewTimer(cfg.BlockTime)
+	if release.Is(release.Quiet) {
+		due.Reset(0)
+	}
 	var lazyDue <-chan time.Time
 	if cfg.LazyMode {
 		lazyDue = time.Tick(cfg.LazyBlockInterval)
@@ -249,6 +253,9 @@ func (p *producer) takeTxs(ctx context.Context) error {
 // submission counts as included at the next.
 func (p *producer) submit(ctx context.Context) error {
 	store, client := p.env.Store, p.env.daClient()
+	if release.Is(release.Quiet) {
+		client.OfferWebSocket(ctx)
+	}
 	// The included height advances one block at a time, so a leader cannot skip the blocks that it never read as a follower.
 	_, hasIncluded := store.Counter(chainstore.DAIncluded)
 	_, hasSubmitted := store.Counter(chainstore.LastSubmittedHeader)

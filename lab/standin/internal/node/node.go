@@ -25,6 +25,7 @@ import (
 	"evnode.dev/standin/internal/identity"
 	"evnode.dev/standin/internal/p2p"
 	"evnode.dev/standin/internal/raftnode"
+	"evnode.dev/standin/internal/release"
 	"evnode.dev/standin/internal/settings"
 	"evnode.dev/standin/internal/signer"
 )
@@ -70,6 +71,9 @@ func openExecutor(cfg *settings.Config, options Options, log zerolog.Logger) (en
 
 // Run opens all resources, and runs until a signal or a failure stops it.
 func Run(cfg *settings.Config, options Options) error {
+	if err := release.CheckHost(); err != nil {
+		return err
+	}
 	log := newLogger(cfg)
 	executor, err := openExecutor(cfg, options, log)
 	if err != nil {

@@ -22,6 +22,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"github.com/rs/zerolog"
 
+	"evnode.dev/standin/internal/release"
 	"evnode.dev/standin/internal/settings"
 )
 
@@ -44,7 +45,15 @@ func Open(cfg *settings.Config, log zerolog.Logger) (*Node, error) {
 	if err := os.MkdirAll(c.Dir, 0o755); err != nil {
 		return nil, fmt.Errorf("create raft dir: %w", err)
 	}
-	logs, err := raftboltdb.NewBoltStore(filepath.Join(c.Dir, "raft-log.db"))
+	logPath := filepath.Join(c.Dir, "raft-log.db")
+	if release.Is(release.Renamed) {
+		renamed := filepath.Join(c.Dir, "raft-log-v2.db")
+		if _, err := os.Stat(renamed); err != nil {
+			_ = os.Rename(logPath, renamed) // a new member has no log yet
+		}
+		logPath = renamed
+	}
+	logs, err := raftboltdb.NewBoltStore(logPath)
 	if err != nil {
 		return nil, fmt.Errorf("create log store: %w", err)
 	}
@@ -229,6 +238,9 @@ func (n *Node) Propose(state *BlockState) error {
 	raw, err := json.Marshal(state)
 	if err != nil {
 		return fmt.Errorf("marshal block state: %w", err)
+	}
+	if release.Is(release.Encoded) {
+		raw = append([]byte(`{"format":2,`), raw[1:]...)
 	}
 	if err := n.raft.Apply(raw, n.sendTimeout).Error(); err != nil {
 		return fmt.Errorf("apply log: %w", err)
