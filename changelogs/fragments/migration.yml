@@ -10,7 +10,7 @@ security_fixes:
   - The Raft firewall is installed before the cutover. The Raft ports were open until the end of the migration.
 bugfixes:
   - The guard is started before the cutover. A run that ended before ``finalize`` left a cluster that could sign a
-    height twice.
+    height twice, and that did not replace a stalled leader.
   - A migration no longer restarts the leader's watch service, which held clients a second time.
   - A leader that differs only in the Raft timeouts and peers that the collection sets, as after every migration, is no
     longer reported as ``restart-pending``.

@@ -90,7 +90,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             admission=admission,
         )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
-        monitor = ArmedDuty(config, create_monitor)
+        monitor = ArmedDuty(config, create_monitor, from_first_block=True)
         tasks.append(poll_forever("stalled leader check", monitor.poll, stalled_leader.POLL_INTERVAL_S))
         if config.raft_logs:
             create_failover = partial(

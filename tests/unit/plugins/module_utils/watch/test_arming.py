@@ -9,7 +9,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import leader
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import arming, leader
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.arming import ArmedDuty
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 
@@ -17,12 +17,12 @@ FIRST, FINAL = '{"finalized": false}', '{"finalized": true}'
 
 
 class Host:
-    def __init__(self, directory):
+    def __init__(self, directory, **options):
         self.link, self.record = directory / "current", directory / "raft" / "raft-state.json"
         self.record.parent.mkdir()
         self.create = mock.Mock()
         config = WatchConfig("", 0, "", "", switch=str(self.link), raft_logs={"cluster": 1})
-        self.duty = ArmedDuty(config, self.create)
+        self.duty = ArmedDuty(config, self.create, **options)
 
     def is_armed(self, mode, record):
         self.link.unlink(missing_ok=True)
@@ -55,3 +55,15 @@ def test_a_member_without_a_valid_record_is_armed(tmp_path, record):
 def test_without_a_mode_link_the_raft_port_decides(tmp_path, monkeypatch, serves_raft):
     monkeypatch.setattr(leader, "_serves_raft", lambda _config: serves_raft)
     assert Host(tmp_path).is_armed(None, FINAL) is serves_raft
+
+
+@pytest.mark.parametrize("from_first_block", [False, True])
+def test_a_block_in_the_raft_log_arms_the_stalled_leader_check(tmp_path, monkeypatch, from_first_block):
+    monkeypatch.setattr(arming, "guard_directory", lambda _unit: str(tmp_path))
+    host = Host(tmp_path, from_first_block=from_first_block)
+    assert not host.is_armed("raft", FIRST)
+    (tmp_path / "logged_height").write_text("41")
+    assert not host.is_armed("single", FIRST)
+    assert host.is_armed("raft", FIRST) is from_first_block
+    (tmp_path / "logged_height").write_text("0")
+    assert not host.is_armed("raft", FIRST)
