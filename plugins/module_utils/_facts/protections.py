@@ -50,6 +50,7 @@ def find_missing(
         "dead-connections": _socket_destroy_problem(run),
         "guard": _service_problem(service_unit(GUARD, unit), run),
         "guard-raft-log": _guard_raft_log_problem(unit),
+        "guard-margin": _guard_margin_problem(unit),
         "store-flush": _store_flush_problem(unit),
         "watch": _service_problem(service_unit(WATCH, unit), run, may_be_disabled=True),
         "service-duties": _failed_duties_problem(unit),
@@ -164,6 +165,13 @@ def _guard_raft_log_problem(unit: str) -> Problem | None:
         "install an ev-node version that this collection supports, or upgrade the collection. See "
         "docs/troubleshoot/alerts.md#evnodeguardcannotreadlog",
     )
+
+
+def _guard_margin_problem(unit: str) -> Problem | None:
+    reason = guard_state.find_early_block(guard_state.guard_directory(unit))
+    if not reason:
+        return None
+    return Problem(reason, "return to the previous node binary. See docs/operate/upgrade.md#undo-an-upgrade")
 
 
 def _store_flush_problem(unit: str) -> Problem | None:

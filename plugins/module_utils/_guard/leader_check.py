@@ -17,7 +17,7 @@ import logging
 import math
 import typing as t
 
-from .._member.guard_state import CLEARED_TERM, HAS_LED, PRODUCING_TERM, UNGUARDED_HEIGHT, publish_height
+from .._member.guard_state import CLEARED_TERM, EARLY_TERM, HAS_LED, PRODUCING_TERM, UNGUARDED_HEIGHT, publish_height
 from .._member.leader_events import ELECTION
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
@@ -95,6 +95,7 @@ class LeaderCheck:
         self._peers = peers or Peers(config.others)
         self._node, self._submit = node or NodeClient(config.rpc_address, timeout=TIMEOUT_S), submit
         self._polled_at = self._read_at = -math.inf  # so a term that began before the guard is at its last moment
+        self._followed_at = -math.inf
         self._term = self._begin_term(0)
         self.led_term = 0
         """The last term that the node is known to have won."""
@@ -108,6 +109,8 @@ class LeaderCheck:
     def poll(self) -> None:
         """Read Raft's files, and intervene if this node is a new leader that lacks a block."""
         self._polled_at = self._clock.monotonic()
+        if self._follower_role.is_active():
+            self._followed_at = self._polled_at
         is_read, tail = self._log.poll(), self._log.tail
         if tail.term != self._term.number:
             self._term = self._begin_term(tail.term)
@@ -131,7 +134,7 @@ class LeaderCheck:
         idle_at = self._read_at + _NODE_CHECK_DELAY_S
         if self._log.is_unused:
             # The runtime directory may be that of the previous cluster, whose terms had the same numbers.
-            for name in (CLEARED_TERM, PRODUCING_TERM):
+            for name in (CLEARED_TERM, EARLY_TERM, PRODUCING_TERM):
                 publish_height(self._config.directory, name, 0)
         return _Term(number, self._read_at, self._polled_at, idle_at, node, is_done=not number or self._log.is_unused)
 
@@ -231,8 +234,10 @@ class LeaderCheck:
         """Kill the leader unless its block is higher than all before its term. Return whether the check is done."""
         term, logged = self._term, self._log.required_height
         if height > logged:
+            waited_s = self._clock.monotonic() - self._followed_at
             if not term.is_done:
                 self._query_node()  # for the record of its leadership
+            self._check_block_timer(waited_s)
             publish_height(self._config.directory, PRODUCING_TERM, term.number)
             return True
         if not self._query_node():
@@ -244,6 +249,18 @@ class LeaderCheck:
         is_killed = self._kill(reason, height)
         self._alert_unguarded(reason, height)
         return is_killed
+
+    def _check_block_timer(self, waited_s: float) -> None:
+        """Report a binary that breaks the deadlines above. A busy host can only make ``waited_s`` longer."""
+        if waited_s >= self._config.block_time_s or not self._term.node.has_led or self._follower_role.is_connected():
+            return
+        publish_height(self._config.directory, EARLY_TERM, self._term.number)
+        logger.error(
+            "ALERT: The node produced its first block within %.2f s of taking over, but the guard needs one block time "
+            "(%g s) to prevent double-signing. See docs/operate/upgrade.md#undo-an-upgrade",
+            waited_s,
+            self._config.block_time_s,
+        )
 
     def _kill(self, reason: str, height: int) -> bool:
         """Kill the node before it signs ``height``. Return False if that has to be tried again."""

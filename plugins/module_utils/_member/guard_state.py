@@ -32,6 +32,8 @@ CLEARED_TERM = "cleared_term"
 """The newest Raft term whose leader the guard has checked and will not depose, and whose follower role has ended."""
 PRODUCING_TERM = "producing_term"
 """The newest Raft term that has a block, once the guard has checked that block."""
+EARLY_TERM = "early_term"
+"""The newest Raft term in which this member produced its first block less than a block time after it took the role."""
 CANNOT_KILL = "cannot_kill"
 """Exists while the guard cannot find or signal the node."""
 START_REQUESTED, START_ALLOWED = "start_requested", "start_allowed"
@@ -99,3 +101,11 @@ def read_height(directory: TrustedPath, name: str) -> int:
         raise HaError(
             f"{path} does not contain a valid block height: it should hold one integer, written by the guard service"
         ) from None
+
+
+def find_early_block(directory: TrustedPath) -> str | None:
+    """Return a description if this member is the current leader, and left its guard less time than the guard needs."""
+    term = read_height(directory, EARLY_TERM)
+    if not term or term != read_height(directory, PRODUCING_TERM):
+        return None
+    return f"as the leader of term {term}, the node did not wait one block time before its first block"

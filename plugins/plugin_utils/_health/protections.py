@@ -30,6 +30,7 @@ _PROTECTIONS = {
         "guard that can read its Raft log",
         "After a failover, this member could sign a height twice.",
     ),
+    "guard-margin": ("guard that can act in time", "After a failover, this member could sign a height twice."),
     "store-flush": ("guard that can flush its block store", "A power loss of all members could lose blocks."),
     "watch": ("running watch service", "A failover can take longer, and this member's orphaned blocks go unnoticed."),
     "service-duties": ("fully working services", "The service retries, but that duty may not protect this member."),

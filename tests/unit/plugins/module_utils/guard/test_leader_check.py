@@ -19,6 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
     LOGGED_HEIGHT,
     PRODUCING_TERM,
     UNGUARDED_HEIGHT,
+    find_early_block,
     read_height,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import (
@@ -637,3 +638,36 @@ def test_an_unreadable_log_causes_no_transfer_until_it_can_have_a_block(unreadab
     unreadable.earlier = unreadable.earlier[:entries]
     assert unreadable.elect() == events
     assert unguarded_height(unreadable) == (0 if events else 205)
+
+
+# The block timer
+
+
+@pytest.mark.parametrize(
+    ("leader", "wait_s", "is_early"),
+    [("node-1", 0, True), ("node-1", 0.7, True), ("node-1", 1, False), ("node-2", 0, False)],
+)
+def test_an_early_first_block_is_reported_while_that_leader_leads(member, caplog, leader, wait_s, is_early):
+    member.height, member.has_follower_role = 205, True
+    member.elect(leader, seconds=2)
+    member.has_follower_role = False
+    member.run(wait_s)
+    member.sign(206)
+    assert member.run() == []
+    assert bool(find_early_block(str(member.directory))) is is_early is ("needs one block time" in caplog.text)
+    member.begin_term("node-3")
+    member.sign(207)
+    member.run()
+    assert find_early_block(str(member.directory)) is None
+
+
+def test_a_guard_that_was_delayed_reports_no_early_block(member):
+    member.height, member.has_follower_role = 205, True
+    member.guard.poll()
+    member.begin_term()
+    member.has_follower_role = False
+    member.clock.sleep(1)
+    member.guard.poll()
+    member.sign(206)
+    member.run()
+    assert find_early_block(str(member.directory)) is None
