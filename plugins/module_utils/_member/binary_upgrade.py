@@ -5,6 +5,9 @@
 
 Root replaces the file only if no other account can change any directory above it. Otherwise the file is replaced as the
 account that can.
+
+Until an upgrade is complete on all members, ``<binary>.before-<new checksum>`` is the binary that it has replaced. If
+another upgrade begins meanwhile, that file becomes ``<binary>.before``, because it is still the last good one.
 """
 
 from __future__ import annotations
@@ -13,6 +16,7 @@ import contextlib
 import glob
 import mmap
 import os
+import re
 import typing as t
 
 from .._system import selinux, trust
@@ -39,8 +43,8 @@ class UpgradeError(HaError):
 class Upgrade(t.NamedTuple):
     """An upgrade of the binary at ``path``, performed as ``rights``, from the root-owned file ``source``.
 
-    ``is_due`` means that the member has a different binary. If it is false, an earlier upgrade to this binary was
-    interrupted before the member had caught up.
+    ``is_due`` means that the member has a different binary. If it is false, an earlier upgrade to this binary is not
+    complete. ``is_kept``: the new binary is the member's last good one, which takes the place of ``source``.
     """
 
     path: str
@@ -48,12 +52,16 @@ class Upgrade(t.NamedTuple):
     source: str
     sha256: str
     is_due: bool = True
+    is_kept: bool = False
 
     def write_staged(self) -> None:
         """Write the new binary next to the running one, with the same SELinux label."""
-        with _map_file(require_trusted(self.source)) as content:
-            # The forked child inherits the mapping, so the account needs no read access to the source.
-            self._run_as_owner(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
+        if self.is_kept:
+            self._run_as_owner(lambda path: _copy(find_last_good(path) or path, with_suffix(path, _NEXT)))
+        else:
+            with _map_file(require_trusted(self.source)) as content:
+                # The forked child inherits the mapping, so the account needs no read access to the source.
+                self._run_as_owner(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
         self._run_as_owner(lambda path: selinux.copy_label(path, path + _NEXT))
 
     @contextlib.contextmanager
@@ -75,14 +83,16 @@ class Upgrade(t.NamedTuple):
         """Restore the binary that ran before this upgrade."""
 
         def restore(path: TrustedPath) -> None:
-            rename(_backup_path(path, self.sha256), path)
+            previous = _backup_path(path, self.sha256)
+            rename(previous if os.path.lexists(previous) else find_last_good(path) or previous, path)
             fsync_dir(parent(path))
 
         self._run_as_owner(restore)
 
     def keep(self) -> None:
-        """Delete the previous binary, because the upgrade has succeeded."""
-        self._run_as_owner(_remove_backups)
+        """Delete the previous binaries, because the upgrade is complete."""
+        # The last good one last, so that no other file takes its place if this is interrupted.
+        self._run_as_owner(lambda path: remove_files(reversed(_list_backups(path))))
 
     def clean(self) -> None:
         """Remove the temporary copies of the new binary."""
@@ -103,10 +113,16 @@ def plan_upgrade(member: Member) -> Upgrade | None:
 
     def inspect(link: TrustedPath) -> list[t.Any]:
         path = resolve(link)
-        return [path, sha256_file(path) != sha256, os.path.lexists(_backup_path(path, sha256))]
+        last_good = find_last_good(path)
+        return [path, sha256_file(path) != sha256, sha256_file(last_good) if last_good else None]
 
-    path, is_due, is_unfinished = with_account(rights, binary, inspect)
-    return Upgrade(path, rights, str(member.program), sha256, is_due) if is_due or is_unfinished else None
+    path, is_due, kept = with_account(rights, binary, inspect)
+    return Upgrade(path, rights, str(member.program), sha256, is_due, kept == sha256) if is_due or kept else None
+
+
+def find_last_good(path: TrustedPath) -> TrustedPath | None:
+    """Return the binary from before all incomplete upgrades of a resolved path, None if there is no such upgrade."""
+    return next(iter(_list_backups(path)), None)
 
 
 def _select_account(binary: str, service: Account) -> Account:
@@ -130,8 +146,10 @@ def _backup_path(path: TrustedPath, sha256: str) -> TrustedPath:
     return with_suffix(path, f"{_BEFORE}-{sha256[:12]}")
 
 
-def _remove_backups(path: TrustedPath) -> None:
-    remove_files(with_suffix(path, found[len(path) :]) for found in glob.glob(f"{glob.escape(path)}{_BEFORE}*"))
+def _list_backups(path: TrustedPath) -> list[TrustedPath]:
+    """Return the previous binaries, oldest first. The operator may have files with similar names."""
+    suffixes = sorted(found[len(path) :] for found in glob.glob(f"{glob.escape(path)}{_BEFORE}*"))
+    return [with_suffix(path, suffix) for suffix in suffixes if re.fullmatch(r"\.before(-[0-9a-f]{12})?", suffix)]
 
 
 def _swap(path: TrustedPath, sha256: str) -> None:
@@ -140,16 +158,22 @@ def _swap(path: TrustedPath, sha256: str) -> None:
             f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged. "
             "It was not installed. Find out what changed it, and run the playbook again"
         )
-    _remove_backups(path)  # backups of interrupted upgrades
+    if backups := _list_backups(path):
+        rename(backups[0], with_suffix(path, _BEFORE))
+        remove_files(backups[1:])
     before = _backup_path(path, sha256)
     try:
         os.link(path, before)
     except PermissionError:  # fs.protected_hardlinks: the account does not own the binary
-        with _map_file(path) as content:
-            write_atomic(before, content, mode=0o755)
+        _copy(path, before)
         selinux.copy_label(path, before)
     rename(with_suffix(path, _NEXT), path)
     fsync_dir(parent(path))
+
+
+def _copy(source: TrustedPath, target: TrustedPath) -> None:
+    with _map_file(source) as content:
+        write_atomic(target, content, mode=0o755)
 
 
 @contextlib.contextmanager
