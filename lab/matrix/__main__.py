@@ -90,6 +90,8 @@ def faults(text: str) -> list[Fault]:
 def differences(finds: Sequence[tuple[str, str]], reported: Sequence[Finding]) -> list[str]:
     """Describe the missing and the unexpected results. ``reported`` has tuples of check ID, severity and member."""
     ignored = set(_LOAD_CHECKS)
+    if execution.is_enabled():
+        ignored.add("binary-unverified")  # an EVM node cannot produce blocks in the sandbox
     if os.environ.get("DA_COMMAND"):
         ignored.add("da-unchecked")  # unlike the stand-in, local-da has no account that preflight could test
     failed = [(check, member) for check, severity, member in reported if severity != "ok" and check not in ignored]

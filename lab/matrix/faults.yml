@@ -443,6 +443,16 @@
 - fault: a binary that the service account may not execute
   does: chown root:root @binary@ && chmod 700 @binary@
   finds: {binary-not-executable: node-1}
+- fault: a binary with another format of Raft entries
+  does: |
+    cp @binary@ /root/new && printf '\nstandin-release=encoded\n' >> /root/new && mv /root/new @binary@
+    systemctl restart @unit@ && sleep 3
+  finds: {binary-breaks-guard: node-1}
+- fault: a binary that does not start in the sandbox
+  does: |
+    cp @binary@ /root/new && printf '\nstandin-release=encoded-untestable\n' >> /root/new && mv /root/new @binary@
+    systemctl restart @unit@ && sleep 3
+  finds: {binary-unverified: node-1}
 - fault: a binary that was replaced
   does: cp @binary@ /root/new && echo >> /root/new && mv /root/new @binary@
   finds: {binary-replaced: node-1}

@@ -5,12 +5,13 @@
 from __future__ import annotations
 
 import base64
+import json
 import typing as t
 
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._member.member import addresses_of
-from ..module_utils._node.flags import mask_environment
+from ..module_utils._node.flags import mask_arguments, mask_environment
 from ..module_utils._node.host_address import rewrite_for_host
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.remote import execute, member_options, require_no_log, secrets_hidden
@@ -59,6 +60,9 @@ def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
         options["client"] = client
     if state in ("installed", *_INSTALL_SERVICES) and run.settings.get("evnode_self_repair"):
         options.update(self_repair=True, intake_ports=run.settings.get("evnode_intake_ports", run.host))
+    if state == "binary_tested" and (flags := run.settings.get("evnode_application_flags", run.host)):
+        masked = mask_arguments([str(word) for word in flags])
+        options["application_flags"] = base64.b64encode(json.dumps(masked).encode()).decode()
     if state == "config_checked":
         options["files"] = base64.b64encode(sources.yaml_to_validate(run, run.host)).decode()
     if state == "inspected":

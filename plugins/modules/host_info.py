@@ -64,6 +64,12 @@ options:
         itself only compares the key when it becomes the leader. Nothing is signed.
     type: bool
     default: false
+  test_binary:
+    description:
+      - Whether to test the node's binary in a sandbox, unless this host has already run it in a cluster.
+    type: bool
+    default: false
+    version_added: 1.3.0
   arguments:
     description:
       - The sequencer's command line, as returned in C(material.arguments) by M(evnode.sequencer_ha.sequencer_info).
@@ -107,12 +113,16 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._facts.host import HostQuery, collect
 from ..module_utils._facts.kernel import can_destroy_sockets
 from ..module_utils._facts.port import find_probe_ports
+from ..module_utils._member.binary_history import read_recorded
+from ..module_utils._member.binary_test import start_test
 from ..module_utils._node.flags import execution_url
 from ..module_utils._node.kms import Key, check_access
 from ..module_utils._node.rpc import NodeClient, RpcError
 from ..module_utils._node.signer import try_signer
 from ..module_utils._system.errors import HaError, python_problem
+from ..module_utils._system.paths import STATE_DIR
 from ..module_utils._system.systemd import isolated_network
+from ..module_utils._system.trusted_path import join
 
 
 def _unused_port() -> int:
@@ -147,6 +157,43 @@ def _isolation_problem() -> str:
         return exc.message
 
 
+def _inspect(params: dict[str, t.Any]) -> dict[str, t.Any]:
+    host, node = collect(_build_query(params)), params["profile"]
+    # The listener of an interrupted preflight is no conflict.
+    for port in host["listening"].keys() & set(map(str, find_probe_ports())):
+        host["listening"][port] = False
+        host["listeners"].pop(port, None)
+    host["kernel"]["socket_destroy"] = can_destroy_sockets()
+    if params["role"] and host["tools"]["ip"]:
+        host["isolation_problem"] = _isolation_problem()
+    if params["role"] == "sequencer" and node.get("rpc_address"):
+        with contextlib.suppress(RpcError):  # a preflight check reports a node that does not respond
+            host["running_peer_id"] = NodeClient(node["rpc_address"]).net_info()["id"]
+    if params["signer"]:
+        host.update(try_signer(node))
+    if (node.get("signer") or {}).get("kms"):
+        host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
+    host["copy_ports"] = [port or _unused_port() for port in params["copy_ports"]]
+    return host
+
+
+def _needs_binary_test(params: dict[str, t.Any]) -> bool:
+    node = params["profile"]
+    if not params["test_binary"] or not node.get("binary_sha256"):
+        return False
+    # A seal records the binary too, but only a former member has run it in a cluster.
+    return not node.get("cluster") or node["binary_sha256"] not in read_recorded(join(STATE_DIR, node["unit"]))
+
+
+def _inspect_with_binary(params: dict[str, t.Any]) -> dict[str, t.Any]:
+    with start_test(params["profile"], params["address"], params["raft_dir"]) as wait_for_report:
+        host = _inspect(params)
+        waiting_since = time.monotonic()
+        host["binary_test"] = wait_for_report()
+    host["binary_test_wait_s"] = time.monotonic() - waiting_since
+    return host
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
@@ -159,6 +206,7 @@ def main() -> None:
             "copy_ports": {"type": "list", "elements": "int", "default": []},
             "client_unit": {"type": "str"},
             "signer": {"type": "bool", "default": False},
+            "test_binary": {"type": "bool", "default": False},
             "arguments": {"type": "str", "no_log": True},
             "run_key": {"type": "str", "no_log": True},
         },
@@ -168,22 +216,7 @@ def main() -> None:
         module.fail_json(msg=problem, old_python=platform.python_version())
     began = time.time()
     try:
-        host, node = collect(_build_query(module.params)), module.params["profile"]
-        # The listener of an interrupted preflight is no conflict.
-        for port in host["listening"].keys() & set(map(str, find_probe_ports())):
-            host["listening"][port] = False
-            host["listeners"].pop(port, None)
-        host["kernel"]["socket_destroy"] = can_destroy_sockets()
-        if module.params["role"] and host["tools"]["ip"]:
-            host["isolation_problem"] = _isolation_problem()
-        if module.params["role"] == "sequencer" and node.get("rpc_address"):
-            with contextlib.suppress(RpcError):  # a preflight check reports a node that does not respond
-                host["running_peer_id"] = NodeClient(node["rpc_address"]).net_info()["id"]
-        if module.params["signer"]:
-            host.update(try_signer(node))
-        if (node.get("signer") or {}).get("kms"):
-            host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
-        host["copy_ports"] = [port or _unused_port() for port in module.params["copy_ports"]]
+        host = _inspect_with_binary(module.params) if _needs_binary_test(module.params) else _inspect(module.params)
     except HaError as exc:
         module.fail_json(msg=exc.message)
     # Together with the controller's timestamps, these bound the clock skew however long the module took.

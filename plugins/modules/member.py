@@ -41,6 +41,10 @@ options:
         network namespace, without affecting the running node.
       - V(mode_restored) recreates a missing mode symlink. It does not start the node.
       - V(binary_checked) changes nothing. It warns if the ev-node version of O(program) is outside the tested range.
+      - V(binaries_recorded) returns whether this member has run the binary with O(program_sha256), and records the
+        other binaries that it has run.
+      - V(binary_tested) changes nothing. It runs O(program), or else the installed binary, in a sandbox. It fails if
+        the guard would not work with that binary, and warns about what it could not verify.
       - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
       - V(data_moved) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
         aside. It refuses if this member is the leader.
@@ -86,6 +90,8 @@ options:
       - sealed
       - mode_restored
       - binary_checked
+      - binaries_recorded
+      - binary_tested
       - restart_checked
       - data_moved
       - joined
@@ -129,8 +135,12 @@ options:
     type: list
     elements: str
     default: []
+  application_flags:
+    description: For O(state=binary_tested), flags that replace those in O(profile), as a Base64-encoded JSON list.
+    type: str
+    version_added: 1.3.0
   allow_unguarded:
-    description: Whether O(state=joined) keeps a new binary even if the guard service cannot read its Raft log.
+    description: Whether to accept a new binary even if the guard service does not work with it.
     type: bool
     default: false
   leader_too:
@@ -255,6 +265,10 @@ is_empty:
   description: Whether the block store is empty or an incomplete copy.
   returned: if O(state=data_moved)
   type: bool
+has_run:
+  description: Whether this member has run the binary with O(program_sha256) in a cluster.
+  returned: if O(state=binaries_recorded)
+  type: bool
 has_program:
   description: Whether the sequencer's binary is already installed on this host.
   returned: if O(state=prepared)
@@ -307,6 +321,7 @@ def main() -> None:
             "run": {"type": "str", "required": True},
             "environment": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
+            "application_flags": {"type": "str", "no_log": True},
             "allow_unguarded": {"type": "bool", "default": False},
             "leader_too": {"type": "bool", "default": False},
             "restart_reason": {"type": "str", "default": ""},

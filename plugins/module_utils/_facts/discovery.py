@@ -88,7 +88,6 @@ from .._types.readings import (
 from . import default_home, wrapper
 
 # "      --evnode.node.block_time duration   time between two blocks". A boolean flag has no type.
-_SETTING = re.compile(r"^\s*--evnode\.([a-z0-9_.]+)(?: ([a-z0-9]+)(?=\s\s|$))?", re.MULTILINE)
 _AFTER = re.compile(r"^After=(.*)$", re.MULTILINE)
 _UNCONFINED_TYPES = ("unconfined_service_t", "unconfined_t", "initrc_t")
 # The median interval of these blocks is compared with the block time. One long gap from a restart does not affect it.
@@ -790,7 +789,7 @@ def read_setting_types(request: Mapping[str, t.Any], run: UserRunner) -> dict[st
     result = _run_binary(request, ["start", "--help"], run)
     if result is None or result.rc != 0:
         return None
-    return {key: kind or "bool" for key, kind in _SETTING.findall(result.stdout + result.stderr)} or None
+    return _node_flags.parse_help(result.stdout + result.stderr) or None
 
 
 def _parse_genesis(data: bytes | None) -> Genesis | None:

@@ -22,7 +22,7 @@ from .._system.as_account import NOBODY, Account, read_inside
 from .._system.errors import HaError, printable
 from .._system.files import FileError, read_bytes, read_link
 from .._system.json_text import parse_json
-from .._system.paths import CONFIG_DIR
+from .._system.paths import CONFIG_DIR, SANDBOX_BINARY
 from .._system.procfs import PROC
 from .._system.service_account import with_groups
 from .._system.systemd import show
@@ -139,6 +139,8 @@ def _read_text(path: TrustedPath) -> str:
 
 
 def _is_node(argv: Sequence[str], exe: str, binary: tuple[int, int] | None) -> bool:
+    if argv and argv[0] == SANDBOX_BINARY:
+        return False  # the node of a binary test, which has neither the chain's key nor a network
     try:
         command_line = flags.parse(argv[1:])
         # If an application flag with a value precedes the subcommand, that value is parsed as the subcommand.

@@ -17,6 +17,7 @@ import time
 import typing as t
 
 from .._facts.origin import read_cgroup
+from .._node.block_log import HALTED
 from .._system import files, open_files, systemd
 from .._system.as_account import account
 from .._system.errors import HaError
@@ -35,7 +36,6 @@ if t.TYPE_CHECKING:
     from .settings import Settings
 
 POLL_INTERVAL_S = 0.005
-HALTED = "full node halted successfully"
 
 
 class NodeError(HaError):

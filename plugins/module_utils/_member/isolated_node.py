@@ -54,6 +54,12 @@ def recorded_data_in_home(state_dir: TrustedPath) -> list[str]:
     return list(json.loads(_files.read_bytes(join(state_dir, "application.json")) or b"{}").get("in_home") or [])
 
 
+def recorded_binary(state_dir: TrustedPath) -> str | None:
+    """Return the checksum of the binary with which the member was last sealed or inspected."""
+    record = json.loads(_files.read_bytes(join(state_dir, "application.json")) or b"{}")
+    return t.cast("str | None", record.get("binary_sha256"))
+
+
 def _record_path(member: Member) -> TrustedPath:
     return join(member.state, "application.json")
 
@@ -119,20 +125,32 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
 
 def _make_home(member: Member, account: as_account.Account, home: str, settings: str) -> list[str]:
     """Create a temporary home with new keys. Return the flags that make the node use it instead of the member's."""
-    config, passphrase = os.path.join(home, "config"), os.path.join(home, _PASSPHRASE)
-    as_account.write_file(account, passphrase, b"of a signer that is thrown away", mode=0o600)
-    flags = [f"--home={home}", f"--evnode.signer.passphrase_file={passphrase}", "--evnode.node.aggregator=true"]
+    config = os.path.join(home, _CONFIG)
+    write_passphrase(account, home)
     binary = member.profile["binary"]
-    result = run_as([binary, "init", *flags], member.profile["user"], home=home)
+    result = run_as([binary, "init", *init_flags(home)], member.profile["user"], home=home)
     if result.rc != 0:
         raise IsolatedNodeError(f"{binary} init failed: {error_summary(result.stderr.splitlines())}")
     as_account.with_account(account, config, lambda own: _files.switch_link(join(own, "evnode.yaml"), settings))
+    return [*start_flags(home), "--evnode.da.address=http://127.0.0.1:1"]
+
+
+def write_passphrase(account: as_account.Account, home: str) -> None:
+    as_account.write_file(account, os.path.join(home, _PASSPHRASE), b"of a signer that is thrown away", mode=0o600)
+
+
+def init_flags(home: str) -> list[str]:
+    passphrase = os.path.join(home, _PASSPHRASE)
+    return [f"--home={home}", f"--evnode.signer.passphrase_file={passphrase}", "--evnode.node.aggregator=true"]
+
+
+def start_flags(home: str) -> list[str]:
+    """Return the flags that confine a node to a temporary home."""
     return [
-        *flags,
+        *init_flags(home),
         f"--evnode.db_path={os.path.join(home, _STORE)}",
         "--evnode.signer.signer_type=file",
-        f"--evnode.signer.signer_path={config}",
-        "--evnode.da.address=http://127.0.0.1:1",
+        f"--evnode.signer.signer_path={os.path.join(home, _CONFIG)}",
         "--evnode.log.format=json",
     ]
 

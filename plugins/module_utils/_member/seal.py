@@ -14,7 +14,7 @@ import os
 import typing as t
 
 from .._node import raft_snapshots
-from .._node.raft_store import LOG, STABLE, holds_blocks
+from .._node.raft_store import FILE_NAMES, LOG, holds_blocks
 from .._system import as_account, journal
 from .._system import files as _files
 from .._system.errors import HaError
@@ -141,7 +141,7 @@ def raft_dir_problem(directory: str) -> str | None:
     if not os.path.isabs(directory) or os.path.realpath(directory).count("/") < 2:
         return f"the Raft directory must be an absolute path at least two levels deep, but is {directory!r}"
     if os.path.isdir(directory):
-        foreign = sorted(set(os.listdir(directory)) - {LOG, STABLE, "snapshots"})
+        foreign = sorted(set(os.listdir(directory)) - FILE_NAMES)
         if foreign:
             examples = ", ".join(foreign[:5])
             return f"{directory} contains {examples}, which Raft did not create; use a dedicated directory for Raft"

@@ -18,6 +18,7 @@ from .._system.process import run as _run
 from .._system.systemd import show
 from .rpc import NodeClient, RpcError
 
+HALTED = "full node halted successfully"
 _HEIGHT = re.compile(r"\bheight=([0-9]{1,20})")
 _PRODUCED = "produced block"
 # "1766383930.123456 node-1 evnode[812]: 6:12AM INF produced block height=812"

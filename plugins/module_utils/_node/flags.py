@@ -46,6 +46,7 @@ LIST_FLAGS = frozenset({"da.signing_addresses"})
 _PREFIXES = ("evnode.", "rollkit.")
 # The userinfo part of a URL: a user name, a password or a token.
 _USERINFO = re.compile(r"(?<=://)[^/?#\s]+(?=@)")
+_SETTING = re.compile(r"^\s*--evnode\.([a-z0-9_.]+)(?: ([a-z0-9]+)(?=\s\s|$))?", re.MULTILINE)
 _QUERY = re.compile(r"(?<=[?&])([^=?&#\s]+)=([^&#\s]+)")
 
 
@@ -120,6 +121,11 @@ def parse(arguments: Sequence[str]) -> CommandLine:
         flags[key] = value
         spellings[key] = f"--{name}"
     return CommandLine(subcommand, home, flags, application, spellings, sorted(set(duplicates)), positional)
+
+
+def parse_help(text: str) -> dict[str, str]:
+    """Return the type of each node setting in the output of ``start --help``."""
+    return {key: kind or "bool" for key, kind in _SETTING.findall(text)}
 
 
 def node_flag_key(name: str) -> str | None:

@@ -23,6 +23,7 @@ from .._system.trusted_path import TrustedPath, join
 
 LOG = "raft-log.db"
 STABLE = "raft-stable.db"
+FILE_NAMES = frozenset({LOG, STABLE, "snapshots"})
 _MAGIC = 0xED0CDAED
 _PAGE = struct.Struct("<QHHI")
 _META = struct.Struct("<IIIIQQQQQ")

@@ -231,6 +231,27 @@ def check_new_binary(member: Member, check: bool) -> StateResult:
     return StateResult([], warnings=[warning])
 
 
+def record_binaries(member: Member, check: bool) -> StateResult:
+    """Return whether the member ``has_run`` a binary. Record the other ones, which that binary is about to replace."""
+    from .._member import binary_history
+
+    known = binary_history.list_binaries(member)
+    if not check:
+        with contextlib.suppress(HaError, OSError):  # an unwritable member: the record of any other one suffices
+            binary_history.record(member, known - {member.program_sha256})
+    return StateResult([], returned={"has_run": member.program_sha256 in known})
+
+
+def try_binary(member: Member, check: bool) -> StateResult:
+    """Fail if a test shows that a new binary breaks the guard. The running node and its binary are not changed."""
+    from .new_binary import require_safe_binary
+
+    if check and member.program:
+        return StateResult([])  # it was not transferred
+    warning = require_safe_binary(member)
+    return StateResult([], warnings=[warning] if warning else [])
+
+
 def check_pending_restart(member: Member, _check: bool) -> StateResult:
     """Return why ``join_cluster`` would restart the node, and whether the node could start."""
     from .._member.readiness import NotReadyError, require_ready
@@ -492,6 +513,8 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "sealed": seal_membership,
     "mode_restored": restore_raft_mode,
     "binary_checked": check_new_binary,
+    "binaries_recorded": record_binaries,
+    "binary_tested": try_binary,
     "restart_checked": check_pending_restart,
     "data_moved": empty_data,
     "joined": join_cluster,

@@ -14,6 +14,7 @@ DROP_IN = "zz-evnode-ha.conf"
 """The drop-in that controls how a member's node starts. It sorts last."""
 FIRST_DROP_IN = "00-evnode-ha.conf"
 """A joiner's drop-in that duplicates its unit. It sorts first."""
+SANDBOX_BINARY = TrustedPath("/evnode-ha-binary/node")  # exists only inside the sandbox of a binary test
 CONFIG_DIR = TrustedPath("/etc/evnode-ha")
 STATE_DIR = TrustedPath("/var/lib/evnode-ha")
 LIBRARY_DIR = TrustedPath("/usr/local/lib")

@@ -139,9 +139,20 @@ class _HostFactsRequired(t.TypedDict):
     strays: t.Sequence[Stray] | None
 
 
+class BinaryReport(t.TypedDict):
+    """The result of a binary test. ``failed``: what was found, by assumption. ``untested``: why checks did not run."""
+
+    missing_settings: list[str]
+    passed: list[str]
+    failed: dict[str, str]
+    untested: list[str]
+
+
 class HostFacts(_HostFactsRequired, total=False):
     """The result of host_info. The keys of this subclass depend on the host's role and on the task's options."""
 
+    binary_test: BinaryReport
+    binary_test_wait_s: float
     isolation_problem: str
     python_lacks: t.Sequence[str]
     secret_storage: t.Mapping[str, SecretStorage]

@@ -22,6 +22,7 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._member.mode import MODES
 from ...module_utils._member.store import member_path
 from ...module_utils._node import flags
+from ...module_utils._node.assumptions import RAFT_SETTINGS
 from ...module_utils._node.da_polling import with_polling
 from ...module_utils._node.host_address import contains_address, replace_address, rewrite_for_host
 from ...module_utils._system import unit_file
@@ -43,14 +44,6 @@ T = t.TypeVar("T")
 
 # Heartbeat and election timeout of the other members at the first start, so that the sequencer wins the election.
 FIRST_ELECTION_TIMEOUT = f"{FIRST_ELECTION_TIMEOUT_S}s"
-# Settings that the node's binary must support to be a member. ev-node silently ignores settings that it does not know.
-RAFT_SETTINGS = frozenset(
-    f"raft.{name}"
-    for name in (
-        "election_timeout", "enable", "heartbeat_timeout", "leader_lease_timeout", "node_id", "peers", "raft_addr",
-        "raft_dir", "send_timeout", "snap_count", "snapshot_threshold", "trailing_logs",
-    )
-)  # fmt: skip
 # Settings that evnode_config_overrides cannot set because the collection does, with the remedy for each.
 _MANAGED_SETTINGS = {
     "db_path": "remove it: every member uses the same data directory as the sequencer",

@@ -13,12 +13,12 @@ from collections.abc import Collection, Mapping, Sequence
 
 from ...module_utils._member.store import operator_path
 from ...module_utils._node import flags
+from ...module_utils._node.assumptions import RAFT_SETTINGS
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import host_of
 from ...module_utils._system.paths import MARK, ORIGINAL_CONFIG, STATE_DIR
 from ...module_utils._types.config import OnDisk
 from . import node_yaml
-from .member_files import RAFT_SETTINGS
 from .snapshot import Snapshot
 
 _FORMAT = 1

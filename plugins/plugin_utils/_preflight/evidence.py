@@ -88,6 +88,7 @@ class Evidence(t.NamedTuple):
     unmeasured: Mapping[str, str] = MappingProxyType({})
     da: Mapping[str, DaReading] = MappingProxyType({})
     client_path: Sequence[Finding] = ()
+    allow_unguarded: bool = False
 
     @property
     def migrated(self) -> bool:

@@ -8,8 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from ...module_utils._node.assumptions import MANUAL, describe_doubts, describe_guard_failure
 from ...module_utils._node.databases import is_order_known
-from .._findings.finding import WARN, Finding, declare_rule
+from .._findings.finding import BLOCK, WARN, Finding, declare_rule
 from .evidence import Evidence
 
 _MIN_BLOCK_TIME_S = 0.5
@@ -45,6 +46,36 @@ FLUSH_ORDER_UNKNOWN = declare_rule(
     message="The guard cannot tell which database is the block store, and flushes in this order: {found}",
     remedy="unless the block store is the last, make sure that the application flushes or replays its own state",
 )
+BINARY_BREAKS_GUARD = declare_rule(
+    "binary-breaks-guard",
+    BLOCK,
+    WARN,
+    why="The guard depends on ev-node's timing, Raft files and responses, which any build can change. This is only a "
+    "warning with `evnode_allow_unguarded`.",
+    evidence="a run of the sequencer's binary in a sandbox, as a cluster of one.",
+    message="With this binary, the guard could not prevent double-signing: {found}",
+    remedy="upgrade the collection, or run the sequencer with a tested version of ev-node. To accept the risk, pass "
+    f"-e evnode_allow_unguarded=true. See {MANUAL}",
+)
+BINARY_UNVERIFIED = declare_rule(
+    "binary-unverified",
+    WARN,
+    why="A part of the binary's behavior could not be tested, or differs in a way that does not affect the guard.",
+    evidence="a run of the sequencer's binary in a sandbox. An EVM node cannot produce blocks there.",
+    message="The binary is not fully verified: {found}",
+    remedy=f"try a migration, a failover and a rollback with this binary on a test chain first. See {MANUAL}",
+)
+
+
+def check_binary(evidence: Evidence) -> Iterator[Finding]:
+    report = evidence.sequencer_host.get("binary_test") if evidence.sequencer_host else None
+    if not report:
+        return
+    name, expected = evidence.sequencers[0], "the behavior of the tested versions"
+    if failure := describe_guard_failure(report):
+        yield BINARY_BREAKS_GUARD(name, expected, failure, severity=WARN if evidence.allow_unguarded else BLOCK)
+    if doubts := describe_doubts(report):
+        yield BINARY_UNVERIFIED(name, expected, doubts)
 
 
 def check_block_time(evidence: Evidence) -> Iterator[Finding]:

@@ -509,6 +509,7 @@ def check_task_duration(evidence: Evidence) -> Iterator[Finding]:
     slow = {}
     for name, host in evidence.answering.items():
         duration_s = host["clock"]["controller_after"] - host["clock"]["controller_before"]
+        duration_s -= host.get("binary_test_wait_s", 0)
         if duration_s > _MAX_TASK_S:
             slow[name] = duration_s
     if slow:

@@ -55,6 +55,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     check_privileged_ports,
     producer.check_running_config,
     inventory.check_pruning,
+    guard.check_binary,
     guard.check_block_time,
     guard.check_application_data,
     hosts.check_disk_speed,
@@ -127,7 +128,7 @@ def run_preflight(evidence: Evidence) -> list[Finding]:
     results += [result for check in checks for result in check(evidence)]
     skipped = _without_input(evidence)
     if is_blocked(results):
-        skipped |= {"da-unchecked"}  # the error is usually why the DA node could not be probed
+        skipped |= {"binary-unverified", "da-unchecked"}  # the error is usually why these tests could not run
     results = [result for result in results if result.id not in skipped]
     return sort_by_severity(merge_equal(add_restart_downtime(_drop_consequences(results), evidence)))
 
@@ -178,6 +179,7 @@ def preflight(run: Run) -> Preflight:
             ports=_port_probes(run),
             da=da_readings(run, Result.PREFLIGHT_DA),
             client_path=list(check_client_path(run, new_clients.hosts)),
+            allow_unguarded=run.settings.get("evnode_allow_unguarded"),
             outside=[
                 port
                 for result in run.results.by_member(Result.PREFLIGHT_RTT).values()

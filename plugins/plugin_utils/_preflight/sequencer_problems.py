@@ -11,12 +11,12 @@ import re
 from collections.abc import Mapping
 
 from ...module_utils._node import flags, version
+from ...module_utils._node.assumptions import RAFT_SETTINGS
 from ...module_utils._system import unit_writer
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.profile import Problem, Profile
 from ...module_utils._types.readings import NO_ANSWER, Access, NodeAnswer, Probed, ProbeResult, ProcessFacts, SignerFile
-from .._config.member_files import RAFT_SETTINGS
 from .._config.profile import Reading, proposer_of
 from .._config.unfit import BAD_FLAG, BAD_SETTING, DA_ADDRESS_MISSING, NAMESPACE_MISSING, unfit
 from .._findings.finding import ALL, BLOCK, RULES, WARN, Finding, declare_rule

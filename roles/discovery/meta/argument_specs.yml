@@ -210,8 +210,8 @@ argument_specs:
         type: str
         default: ""
       evnode_allow_unguarded:
-        description: Whether C(restart) keeps O(evnode_program) on a member whose guard cannot read the Raft log of that
-          binary. The guard then does not prevent double-signing after a failover.
+        description: Whether a migration, C(restart) or C(resume) accepts a binary with which the guard does not work.
+          The guard then does not prevent double-signing after a failover.
         type: bool
         default: false
       evnode_reboot:

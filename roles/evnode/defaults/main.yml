@@ -53,7 +53,7 @@ evnode_drill_budget: 10 # maximum downtime in a failover drill
 # --- Restarting the members --------------------------------------------------------------------------------------------
 evnode_program: "" # the new node binary: a file on the controller, or a URL
 evnode_program_sha256: "" # required for a URL
-evnode_allow_unguarded: false # keep a new binary even if the guard cannot read its Raft log
+evnode_allow_unguarded: false # accept a binary even if the guard does not work with it
 evnode_reboot: false # reboot the hosts, one at a time
 evnode_restart: [] # members to restart even if nothing has changed, or all
 evnode_repair_da: false # with restart or rollback: repair a frozen DA-included height

@@ -98,6 +98,7 @@ BY_AN_ACTION = {
     "da_info.test_size",
     "halt.name",
     "halt.profile",
+    "member.application_flags",
     "secret_files.store",
     "secret_files.unit",
     "secret_rotation.member",

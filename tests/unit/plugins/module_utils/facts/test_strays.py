@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import strays
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import SANDBOX_BINARY
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trust import user_name
 from tests.unit.plugins.conftest import write_process
@@ -63,6 +64,11 @@ def test_the_units_own_process_is_not_a_stray_even_under_a_unit_alias(machine):
     machine.start(str(machine.binary), "start", "--home", str(machine.home), cgroup=UNIT)
     assert machine.find() == machine.find("sequencer") == []
     machine.main_pid["ev-node.service"] = machine.start(str(machine.binary), "start", cgroup=CRON)
+    assert machine.find() == []
+
+
+def test_the_node_of_a_binary_test_is_not_a_stray(machine):
+    machine.start(SANDBOX_BINARY, "start", "--evnode.node.aggregator=true")
     assert machine.find() == []
 
 

@@ -13,6 +13,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.guard import check_binary
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.preflight import run_preflight
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.producer import check_producer
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.members import Host, find_outdated_sequencer
@@ -261,3 +262,28 @@ def test_a_sequencer_is_only_to_be_stopped_if_it_is_known_to_be_outdated(cluster
         make_evidence(chain.profile(), chain.hosts, [], ["node-1"], chain.joiners, {}, {}, options)
     )
     assert result.remedy.startswith(first_step)
+
+
+def test_the_binary_test_gives_one_finding() -> None:
+    chain = Chain()
+    usual = set(chain.findings())
+    report = chain.hosts["node-1"]["binary_test"] = {"failed": {"log-lines": "reworded"}, "untested": ["too busy"]}
+    assert set(chain.findings()) - usual == {"binary-unverified"}
+    report["failed"]["raft-log"] = "missing"
+    assert set(chain.findings()) - usual == {"binary-breaks-guard"}
+
+
+@pytest.mark.parametrize(("is_allowed", "severity"), [(False, "block"), (True, "warn")])
+def test_a_binary_that_breaks_the_guard_can_be_allowed(is_allowed: bool, severity: str) -> None:
+    chain = Chain()
+    chain.hosts["node-1"]["binary_test"] = {"failed": {"block-timer": "0.1 s"}, "untested": []}
+    evidence = make_evidence(chain.profile(), chain.hosts, [], ["node-1"], chain.joiners, {}, {}, chain.options)
+    assert [finding.severity for finding in check_binary(evidence._replace(allow_unguarded=is_allowed))] == [severity]
+
+
+def test_the_wait_for_the_binary_test_is_not_a_slow_task() -> None:
+    chain = Chain()
+    chain.hosts["node-1"]["clock"]["controller_after"] += 20
+    assert "slow-tasks" in chain.findings()
+    chain.hosts["node-1"]["binary_test_wait_s"] = 20
+    assert "slow-tasks" not in chain.findings()
