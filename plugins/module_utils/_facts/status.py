@@ -21,7 +21,7 @@ from .._member import crash_loop, seal
 from .._member.abandoned_block import is_head_rejected
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
 from .._member.halt import read_halt
-from .._member.history import extend, history_path, read_history
+from .._member.history import describe_unread, extend, history_path, read_history
 from .._member.leader_events import read_leader_events
 from .._member.maintenance import read_maintenance
 from .._member.mode import ABSENT, cluster_number, detect, list_member_units
@@ -280,7 +280,7 @@ def _read_node(reading: _Reading, query: StatusQuery, total: float, sleep: Calla
                 status["missing_blocks"] = [*(status["missing_blocks"] or []), height]
     if query.compare and not query.only_the_node:
         reading.read("pruned_height", node.pruned_height)  # after the blocks, because it may rise meanwhile
-        reading.read("history", lambda: _check_history(query, tip))
+        reading.read("history", lambda: _check_history(query, tip, reading.reasons))
     return heights
 
 
@@ -452,13 +452,13 @@ def _read_head(node: NodeClient, sleep: Callable[[float], None]) -> dict[str, t.
     return state
 
 
-def _check_history(query: StatusQuery, height: int) -> dict[str, t.Any] | None:
-    """Return the range of blocks that were checked, and the orphaned blocks in it."""
+def _check_history(query: StatusQuery, height: int, reasons: dict[str, str]) -> dict[str, t.Any] | None:
+    """Return the range of blocks that were checked, and the orphaned blocks in it. Add a reason if it ends early."""
     node = NodeClient(str(query.rpc_address), timeout=query.timeout, total=_NODE_TIMEOUT_S)
     known = read_history(history_path(query.unit)) if query.unit else None
     history = extend(node, height, known, max_blocks=query.compare, timeout=_COMPARE_TIMEOUT_S) if height else None
-    if history is None and height > 1:
-        raise HaError("this node computes header hashes differently, so its blocks cannot be compared")
+    if unread := describe_unread(history, height):
+        reasons["history"] = unread
     return history.as_dict() if history else None
 
 

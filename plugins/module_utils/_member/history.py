@@ -16,7 +16,7 @@ import time
 import typing as t
 from collections.abc import Callable
 
-from .._node.header_hash import header_hash
+from .._node.header_hash import has_unknown_fields, header_hash
 from .._node.rpc import NodeClient, RpcError
 from .._system.errors import HaError
 from .._system.files import FileError, read_bytes, write_atomic
@@ -85,10 +85,29 @@ def extend(
     known = known if known and known.highest <= newest and _is_current(node, known) else None
     end = max(known.highest if known else 1, newest - max_blocks)
     part = _compare(node, newest, end, monotonic() + timeout, monotonic, proven=known is not None)
-    if known is None or part is None:
-        return part or known
+    if known is None:
+        return part
+    if part is None:
+        # If no new block could be compared, the mismatches before them have the same cause.
+        return _drop_false_forks(known, 1 if newest > known.highest else _MAX_CONSECUTIVE_MISMATCHES)
     lowest = known.lowest if part.lowest <= known.highest else part.lowest
-    return _merge(lowest, newest, part, known)
+    return _drop_false_forks(_merge(lowest, newest, part, known), _MAX_CONSECUTIVE_MISMATCHES)
+
+
+def describe_unread(history: History | None, newest: int) -> str | None:
+    """Return why a result of ``extend`` does not reach the height of the store, None if it does."""
+    highest = history.highest if history else 1
+    if highest >= newest:
+        return None
+    return f"this node computes header hashes differently, so its blocks cannot be compared from height {highest} on"
+
+
+def _drop_false_forks(history: History, min_count: int) -> History:
+    """End the history before a series of mismatches at its top that several updates have collected."""
+    count = sum(fork.height == history.highest - distance for distance, fork in enumerate(history.forks, 1))
+    if count < min_count:
+        return history
+    return History(min(history.lowest, history.highest - count), history.highest - count, history.forks[count:])
 
 
 def extend_back(
@@ -134,6 +153,9 @@ def _compare(
             proven = True
             forks += mismatches
             mismatches = []
+        elif has_unknown_fields(block["header"]["header"]):
+            height += 1
+            break
         else:
             mismatches.append(Fork(height, block_hash, str(successor["parent"])))
         successor = block
@@ -169,11 +191,14 @@ class HistoryRecord:
         """The lowest block that can be compared, once it is known."""
 
     def update(self) -> str:
-        """Compare the new blocks and some old ones. Return why the record cannot be written, or an empty string."""
+        """Compare the new blocks and some old ones. Return a problem for the log, or an empty string."""
         try:
-            self._compare()
+            unread = self._compare()
         except HaError:
             return ""  # the node is down, which the member's status already shows
+        return self._write() or (f"Orphaned blocks are not detected: {unread}" if unread else "")
+
+    def _write(self) -> str:
         if not self._path or self.history is None or not _is_worth_writing(self.history, self._written):
             return ""
         try:
@@ -186,7 +211,7 @@ class HistoryRecord:
         self._written = self.history
         return ""
 
-    def _compare(self) -> None:
+    def _compare(self) -> str | None:
         height = max(self._node.state()["height"], 1)
         new_blocks = max(height - self.history.highest, 0) if self.history else 0
         old_blocks = _MAX_OLD_BLOCKS if new_blocks < _FAST_CHAIN_BLOCKS else _FAST_CHAIN_BLOCKS
@@ -196,6 +221,7 @@ class HistoryRecord:
             self.history = extend_back(self._node, self.history, max_blocks=old_blocks, timeout=_OLD_TIMEOUT_S)
             if self.history.lowest == before:
                 self._oldest = before
+        return describe_unread(self.history, height)
 
 
 def _is_worth_writing(history: History, written: History | None) -> bool:

@@ -35,6 +35,11 @@ def header_hash(header: Mapping[str, t.Any]) -> str:
     return hashlib.sha256(message).hexdigest()
 
 
+def has_unknown_fields(header: Mapping[str, t.Any]) -> bool:
+    """Return whether the header has a field that ``header_hash`` leaves out."""
+    return bool(set(header) - {"version", "height", "time", "chainId", *_HASHES.values()})
+
+
 def _number_field(number: int, value: str | None) -> bytes:
     content = int(value or 0)
     return _varint(number << 3) + _varint(content) if content else b""

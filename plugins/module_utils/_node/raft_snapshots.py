@@ -10,6 +10,7 @@ completes a snapshot before it removes entries, so no block can escape both read
 
 from __future__ import annotations
 
+import os
 import re
 import typing as t
 
@@ -48,10 +49,11 @@ def read_newest(log: TrustedPath) -> tuple[Snapshot, str | None]:
     directory, found, error = parent(log), Snapshot(), None
     try:
         for _attempt in range(_ATTEMPTS):
-            names = _list_newest_first(directory)
-            found, error = _read_first_readable(directory, names)
+            names = raft_store.snapshots(directory)
+            found, error = _read_first_readable(directory, _sort_newest_first(names))
+            error = error or _find_unknown_name(directory, names)
             # Raft deletes a snapshot when it has a newer one.
-            if not error or names == _list_newest_first(directory):
+            if not error or names == raft_store.snapshots(directory):
                 break
     except RaftStoreError as exc:
         error = exc.message
@@ -64,6 +66,7 @@ def highest_block(log: TrustedPath) -> Proof:
     That is not the newest block if a leader has signed a height again.
     """
     try:
+        raft_store.require_log(log)
         entries, log_error = raft_store.scan(log)
     except RaftStoreError as exc:
         entries, log_error = [], exc.message
@@ -73,6 +76,7 @@ def highest_block(log: TrustedPath) -> Proof:
 
 def newest_block(log: TrustedPath) -> int:
     """Return the newest block of a log, or that of a snapshot if it is higher. Both must be readable."""
+    raft_store.require_log(log)
     height = raft_store.newest_block(log)
     snapshot, error = read_newest(log)
     if error:
@@ -86,9 +90,18 @@ def last_index(log: TrustedPath) -> int:
     return index and max(index, read_newest(log)[0].log_index)
 
 
-def _list_newest_first(directory: TrustedPath) -> list[str]:
-    names = filter(_NAME.fullmatch, raft_store.snapshots(directory))
-    return sorted(names, key=lambda name: [int(number) for number in name.split("-")], reverse=True)
+def _find_unknown_name(directory: TrustedPath, names: t.Sequence[str]) -> str | None:
+    """Raft uses every finished directory with a ``meta.json``, whatever its name."""
+    for name in names:
+        path = join(directory, "snapshots", name)
+        if not _NAME.fullmatch(name) and not name.endswith(".tmp") and os.path.exists(join(path, "meta.json")):
+            return f"{path} is not a readable Raft snapshot: its name has an unknown format"
+    return None
+
+
+def _sort_newest_first(names: t.Sequence[str]) -> list[str]:
+    known = filter(_NAME.fullmatch, names)
+    return sorted(known, key=lambda name: [int(number) for number in name.split("-")], reverse=True)
 
 
 def _read_first_readable(directory: TrustedPath, names: t.Sequence[str]) -> tuple[Snapshot, str | None]:

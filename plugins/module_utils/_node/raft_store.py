@@ -19,7 +19,7 @@ from collections.abc import Container, Iterator
 
 from .._system.errors import HaError
 from .._system.files import FileError, open_regular
-from .._system.trusted_path import TrustedPath, join
+from .._system.trusted_path import TrustedPath, join, parent
 
 LOG = "raft-log.db"
 STABLE = "raft-stable.db"
@@ -136,6 +136,8 @@ def scan(path: TrustedPath, known: Container[Entry] = (), *, until_block: bool =
         entries: list[Entry] = []
         before = entry = None
         try:
+            if os.path.exists(join(parent(path), STABLE)):  # Raft creates the log first
+                require_log(path)
             before = last_transaction(path)
             for entry in _parse_newest_first(path, before):
                 is_last = entry in known or (until_block and entry.height)
@@ -152,6 +154,13 @@ def scan(path: TrustedPath, known: Container[Entry] = (), *, until_block: bool =
         else:
             return Scan(entries[::-1])
     raise LogBusyError(f"{path} changed during each of {_ATTEMPTS} reads")
+
+
+def require_log(path: TrustedPath) -> None:
+    """Raise RaftStoreError if a log that has to exist was lost, or has another name now."""
+    with _open_log(path) as log:
+        if not log:
+            raise RaftStoreError(f"{path} is missing or empty")
 
 
 def _parse_newest_first(path: TrustedPath, transaction: int) -> Iterator[Entry]:
@@ -283,6 +292,8 @@ def _read_entries(fd: int, bucket_name: bytes) -> Iterator[tuple[bytes, bytes]]:
     visited: set[int] = set()
     bucket = next((value for key, value in _walk_leaves(fd, size, root, 0, visited) if key == bucket_name), None)
     if bucket is None:
+        if any(_walk_leaves(fd, size, root, 0, set())):  # a new file gets all its buckets in one transaction
+            raise ValueError(f"it has no bucket {bucket_name.decode()!r}")
         return
     (page, _sequence) = _BUCKET.unpack_from(bucket)
     # A small bucket is stored inline in its parent's value, as a page that follows the header.

@@ -79,7 +79,8 @@ class NodeClient:
 
     @_validate_reply
     def state(self) -> dict[str, t.Any]:
-        state = self._call(_STORE + "GetState", {}).get("state", {})
+        reply = self._call(_STORE + "GetState", {})
+        state = reply["state"] if reply else {}
         return {
             "chain_id": _parse_text(state.get("chainId")),
             "height": _parse_uint64(state.get("lastBlockHeight")),
@@ -106,9 +107,9 @@ class NodeClient:
         Height 0 requests the newest block. The response lacks the block's own hash: see ``hash_of``.
         """
         # The response can be megabytes of JSON, which takes a while on a busy host.
-        block = self._call(_STORE + "GetBlock", {"height": str(height)}, times=3).get("block", {})
-        signed = block.get("header", {})
-        header = signed.get("header", {})
+        block = self._call(_STORE + "GetBlock", {"height": str(height)}, times=3)["block"]
+        signed = block["header"]
+        header = signed["header"]
         return {
             "height": _parse_uint64(header.get("height")),
             "time_ns": _parse_uint64(header.get("time")),
@@ -121,10 +122,13 @@ class NodeClient:
     @_validate_reply
     def p2p_head(self) -> dict[str, t.Any]:
         """Return ``height`` and ``hash`` (hex) of the header store's head; the hash is the block's own."""
-        for store in self._call(_STORE + "GetP2PStoreInfo", {}).get("stores", []):
+        reply = self._call(_STORE + "GetP2PStoreInfo", {})
+        for store in reply.get("stores", []):
             if store.get("label") == "Header Store":
                 head = store.get("head", {})
                 return {"height": _parse_uint64(head.get("height")), "hash": hash_text(_parse_text(head.get("hash")))}
+        if any(reply.values()):
+            raise ValueError("it lists no header store")
         return {"height": 0, "hash": None}
 
     def hash_of(self, height: int) -> str | None:
@@ -141,12 +145,14 @@ class NodeClient:
     def metadata(self, key: str) -> int | None:
         """Return a little-endian uint64 metadata value, or None if the key does not exist."""
         try:
-            value = self._call(_STORE + "GetMetadata", {"key": key}).get("value", "")
+            value = base64.b64decode(self._call(_STORE + "GetMetadata", {"key": key})["value"])
         except RpcError as exc:
             if exc.kind == "not_found":
                 return None
             raise
-        return int.from_bytes(base64.b64decode(value)[:8], "little")
+        if len(value) != 8:
+            raise ValueError(f"the value of {key} has {len(value)} bytes instead of 8")
+        return int.from_bytes(value, "little")
 
     def pruned_height(self) -> int | None:
         """Return the last block that the node has pruned, None if it has all blocks."""
@@ -179,7 +185,9 @@ class NodeClient:
             if exc.kind in ("empty", "not_found"):
                 return None
             raise
-        return {"is_leader": member.get("is_leader") is True, "node_id": _parse_text(member.get("node_id"))}
+        if not isinstance(member.get("is_leader"), bool):
+            raise TypeError("is_leader is missing, or not a boolean")
+        return {"is_leader": member["is_leader"], "node_id": _parse_text(member.get("node_id"))}
 
     def ready(self) -> tuple[bool, str]:
         """Return whether the node reports that it is ready, and the text of its reply."""
@@ -204,7 +212,8 @@ class NodeClient:
         try:
             parsed = parse_json(body)
         except ValueError as exc:
-            kind = "not_found" if status == 404 else "bad_answer"
+            # For a call, this means that the method is unknown, not that the block or the key is missing.
+            kind = "not_found" if status == 404 and path == "/raft/node" else "bad_answer"
             raise RpcError(kind, f"{path} answered {status} with something that is not JSON: {exc}") from exc
         if not isinstance(parsed, dict):
             raise RpcError("bad_answer", f"{path} answered {status} with JSON that is not an object")

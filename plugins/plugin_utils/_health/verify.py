@@ -295,7 +295,7 @@ def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> lis
     for member, history in histories.items():
         for fork in history["forks"]:
             forks.setdefault((int(fork["height"]), fork["block_hash"], fork["parent_hash"]), []).append(member)
-        if not history["forks"]:
+        if not history["forks"] and not answering[member]["reasons"].get("history"):
             compared = f"it does, from block {history['lowest']} to {history['highest']}"
             results.append(ONE_HISTORY(member, "each block on top of the one before", compared, severity=OK))
     for (height, block_hash, parent_hash), members in sorted(forks.items()):

@@ -90,7 +90,7 @@ def test_refused_connection_and_timeout():
     [
         pytest.param({"status": 200, "body": "<html>"}, "bad_answer", id="not-json"),
         pytest.param({"status": 200, "body": "[]"}, "bad_answer", id="not-an-object"),
-        pytest.param({"status": 404, "body": "404 page not found\n"}, "not_found", id="no-such-endpoint"),
+        pytest.param({"status": 404, "body": "404 page not found\n"}, "bad_answer", id="no-such-endpoint"),
         pytest.param({"status": 500, "body": '{"code":"internal","message":"x"}'}, "http", id="internal"),
         pytest.param({"error": "closed"}, "empty", id="closed-without-an-answer"),
     ],

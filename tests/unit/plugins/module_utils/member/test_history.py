@@ -7,11 +7,13 @@ from __future__ import annotations
 import base64
 import itertools
 import json
+import types
 import typing as t
 from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import status as _status
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import history as _history
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.history import (
     Fork,
@@ -159,6 +161,43 @@ def test_headers_of_another_format_are_not_a_fork() -> None:
     for height in range(30, 60):
         store.headers[height]["lastHeaderHash"] = base64.b64encode(b"legacy").decode()
     assert compare(store) is None
+
+
+def grow_with_other_hashes(store: FakeStore, height: int, **fields: str) -> None:
+    for number in range(len(store.headers) + 1, height + 1):
+        store.headers[number] = {**header(number, store.true_hashes[number - 1]), **fields}
+        store.true_hashes[number] = f"{number:064x}"
+
+
+@pytest.mark.parametrize("step", [1, 5, 10, 40])
+@pytest.mark.parametrize("fields", [{}, {"newField": "1"}])
+def test_a_new_hash_format_is_reported_and_is_no_fork(step: int, fields: dict[str, str]) -> None:
+    store = FakeStore(100)
+    fork, record = store.plant(50), HistoryRecord(t.cast(NodeClient, store))
+    for height in range(100, 181, step):
+        grow_with_other_hashes(store, height, **fields)
+        problem = record.update()
+        assert not fields or record.history.forks == (fork,)
+    assert record.history.forks == (fork,) and record.history.highest <= 101
+    assert "cannot be compared" in problem
+
+
+def test_the_false_forks_in_an_earlier_releases_record_are_dropped() -> None:
+    store = FakeStore(100)
+    grow_with_other_hashes(store, 150)
+    forks = [Fork(height, header_hash(store.headers[height]), f"{height:064x}") for height in range(149, 100, -1)]
+    assert compare(store, History(1, 150, tuple(forks))) == History(1, 101)
+
+
+def test_status_reports_a_record_that_does_not_reach_the_height(monkeypatch: pytest.MonkeyPatch) -> None:
+    store, reading = FakeStore(100), _status._Reading()
+    known = History(1, 100, (store.plant(50),))
+    grow_with_other_hashes(store, 150)
+    monkeypatch.setattr(_status, "NodeClient", lambda *_arguments, **_options: store)
+    monkeypatch.setattr(_status, "read_history", lambda _path: known)
+    query = types.SimpleNamespace(rpc_address="", timeout=1, unit="chain", compare=1000)
+    assert _status._check_history(query, 150, reading.reasons) == known.as_dict()
+    assert "from height 100 on" in reading.reasons["history"]
 
 
 def test_the_record_survives_a_restart_and_is_not_written_for_each_block(tmp_path: Path) -> None:

@@ -38,7 +38,34 @@ def test_every_reader_knows_a_received_snapshot(log, tmp_path, state):
 def test_a_snapshot_does_not_replace_a_lost_log_for_a_start(log, tmp_path):
     write_snapshot(tmp_path, 4, 900, block(300))
     os.unlink(log)
-    assert read_all(log) == ((300, None), 300, 0)
+    assert raft_snapshots.last_index(log) == 0
+    assert raft_snapshots.highest_block(log) == (300, f"{log} is missing or empty")
+
+
+@pytest.mark.parametrize("lose", [os.unlink, lambda path: os.truncate(path, 0)])
+def test_a_lost_log_does_not_prove_that_there_is_no_block(log, tmp_path, lose):
+    lose(log)
+    assert "is missing or empty" in raft_snapshots.highest_block(log).error
+    with pytest.raises(raft_store.RaftStoreError, match="is missing or empty"):
+        raft_snapshots.newest_block(log)
+    assert raft_store.scan(log) == ([], None)  # the guard also runs beside an empty Raft directory
+    (tmp_path / "raft-stable.db").touch()
+    assert "is missing or empty" in raft_store.scan(log).error
+
+
+def test_a_log_with_another_bucket_is_unreadable(log, tmp_path):
+    path = tmp_path / "raft-log.db"
+    path.write_bytes(path.read_bytes().replace(b"logs", b"log2"))
+    assert "no bucket 'logs'" in raft_snapshots.highest_block(log).error
+
+
+def test_a_snapshot_with_another_kind_of_name_is_unreadable(log, tmp_path):
+    write_snapshot(tmp_path, 4, 99, block(40))
+    (tmp_path / "snapshots" / "notes.txt").touch()
+    assert raft_snapshots.highest_block(log) == (40, None)
+    write_snapshot(tmp_path, 4, 900, block(300), suffix="-v2")
+    height, error = raft_snapshots.highest_block(log)
+    assert height == 40 and "-v2 is not a readable Raft snapshot" in error
 
 
 def test_the_leftovers_of_a_crash_are_ignored(log, tmp_path):
