@@ -43,6 +43,7 @@ from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, height_of
+from .rollback_target import describe_avoidable_orphan, describe_orphan, describe_unequal_binaries
 
 NOTHING_TO_DO: RollbackCheck = {
     "floor": 0,
@@ -122,8 +123,8 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
     error = rollback_error(results, last_block, sequencer, trust, run.chain["missing"])
     if not error and not trust:
         error = _describe_stranded(cluster, sequencer) or _describe_crash_loop(run, cluster)
-    if error:
-        raise HaError(f"Cannot roll back. {error} Nothing was changed.")
+    if refusal := error or _check_target(run, cluster, is_forced=bool(trust)):
+        raise HaError(f"Cannot roll back. {refusal} Nothing was changed.")
     hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
     if hanging and not trust:
         raise HaError(hanging)
@@ -137,6 +138,17 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
         "behind": has_other_leader and lag > max_lag(block_time_of(run.find_sequencer_profile())),
         "heights_at_risk": _describe_risk(cluster, sequencer, floor) if trust else None,
     }
+
+
+def _check_target(run: Run, cluster: _Cluster, *, is_forced: bool) -> str | None:
+    # A forced rollback does without a member that cannot start.
+    members = {name: status for name, status in cluster.members.items() if not is_forced or status["height"]}
+    if unequal := describe_unequal_binaries(run, members):
+        return unequal
+    # An orphaned block must not prolong an outage. The steps warn of it.
+    if is_forced or not has_complete_leader(members):
+        return None
+    return describe_avoidable_orphan(run.sequencer, members)
 
 
 def _describe_stranded(cluster: _Cluster, sequencer: str) -> str:
@@ -322,8 +334,10 @@ def list_rollback_steps(run: Run) -> list[str]:
         f"If all members are in sync, leadership moves to {run.sequencer} first, so that its DA-included height does "
         "not freeze. That adds a downtime of about two block times."
     )
+    orphan = describe_orphan(run.sequencer, _read_cluster(run).members)
     return [
         f"{run.sequencer} will continue as the single sequencer. {describe_expected(run, TO_SINGLE)}",
         *([transfer] if status and status["leader"] is False else []),
         f"{others} will leave the cluster after one last block and follow the chain as full nodes.",
+        *([f"WARNING: {orphan} See docs/troubleshoot/fork.md#orphaned-block."] if orphan else []),
     ]

@@ -331,3 +331,34 @@ def test_requested_rollback_never_skips_the_joiners_confirmation() -> None:
 def test_blocks_in_partly_readable_raft_files_prevent_a_rollback_too() -> None:
     readings = running(20, 20), silent(20, None, min_logged_height=30), silent(20, None)
     assert "The Raft logs have blocks 21 to 30" in check(*readings)["refused"]
+
+
+@pytest.mark.parametrize("trust", ["", "node-1"])
+def test_unequal_binaries_are_refused_before_any_change(trust: str) -> None:
+    old, new = ({**RAFT, "binary_sha256": digit * 64} for digit in "12")
+    hosts = discovered_hosts(node_1=old, node_2=new, node_3=new)
+    chain = chain_of(hosts)
+    for host in hosts.values():
+        host.update(rollback_status=running(20, 20), evnode_rollback_trust=trust)
+    message = run_decision("check_rollback", hosts, **chain)["msg"]
+    assert "SHA-256 111111111111 on node-1; SHA-256 222222222222 on node-2, node-3" in message
+    assert "evnode_program=FILE" in message
+
+
+@pytest.mark.parametrize(
+    ("orphaned", "has_leader", "trust", "is_refused"),
+    [(1, True, "", True), (1, False, "", False), (1, True, "node-1", False), (3, True, "", False)],
+)
+def test_an_orphaned_block_on_the_target_is_refused_if_the_operator_has_a_choice(
+    orphaned: int, has_leader: bool, trust: str, is_refused: bool
+) -> None:
+    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
+    chain, fork = chain_of(hosts), {"height": 7, "block_hash": "a", "parent_hash": "b"}
+    for index, host in enumerate(hosts.values()):
+        history = {"lowest": 1, "highest": 20, "forks": [fork] if index < orphaned else []}
+        reading = running(20, 20, history=history, leader=has_leader and not index)
+        host.update(rollback_status=reading, evnode_rollback_trust=trust)
+    decision = run_decision("check_rollback", hosts, **chain, ansible_run_tags=["rollback"])
+    text = decision["msg"] if is_refused else decision["steps"][-1]
+    assert "node-1 has an orphaned block at height 7" in text
+    assert ("evnode_rebuild=node-1" in text) is is_refused

@@ -1,0 +1,50 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a failed upgrade can leave in the way of a rollback: unequal binaries, and an orphaned block on its target."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ...module_utils._types.status import Status
+from .._findings.typed_command import typed_command
+from .._health.in_sync import rebuild_command
+from .._run.run import Run
+
+
+def describe_unequal_binaries(run: Run, members: Mapping[str, Status]) -> str | None:
+    """The handover compares them too, but only after leadership has moved."""
+    names: dict[str, list[str]] = {}
+    for name, profile in run.profiles.items():
+        if name in members and name in run.chain["raft_members"] and (checksum := profile.get("binary_sha256")):
+            names.setdefault(checksum, []).append(name)
+    if len(names) < 2:
+        return None
+    found = "; ".join(f"SHA-256 {checksum[:12]} on {', '.join(hosts)}" for checksum, hosts in names.items())
+    return (
+        f"The members have different node binaries ({found}). Run {typed_command('restart', evnode_program='FILE')} "
+        "first, with the binary that the single sequencer should run. If block production has stopped, install that "
+        "file on every member yourself. See docs/operate/upgrade.md#undo-an-upgrade."
+    )
+
+
+def describe_orphan(sequencer: str, members: Mapping[str, Status]) -> str | None:
+    history = members[sequencer]["history"] if sequencer in members else None
+    if not history or not history["forks"]:
+        return None
+    heights = ", ".join(str(fork["height"]) for fork in history["forks"])
+    return f"{sequencer} has an orphaned block at height {heights}, which the single sequencer serves to full nodes."
+
+
+def describe_avoidable_orphan(sequencer: str, members: Mapping[str, Status]) -> str | None:
+    """Return the orphaned block with its remedy, if another member has none."""
+    intact = [name for name, status in members.items() if status["history"] and not status["history"]["forks"]]
+    orphan = describe_orphan(sequencer, members)
+    if not orphan or not intact:
+        return None
+    return (
+        f"{orphan} Make {intact[0]} the host in evnode_sequencer instead, or run "
+        f"{rebuild_command(sequencer, members[sequencer])} first. See docs/troubleshoot/fork.md#orphaned-block."
+    )
