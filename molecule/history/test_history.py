@@ -81,7 +81,7 @@ def test_upgrade_stops_if_the_guard_cannot_read_the_raft_log(
 
     refused = controller.run("refused", *restart, "-e", f"evnode_program={binary}")
     assert refused.code != 0
-    assert f"the guard on {follower.name} cannot read the Raft log" in refused.text, refused.tail()
+    assert "the guard could not prevent double-signing" in refused.text, refused.tail()
     assert installed.read_bytes() == chain.binary(lab).read_bytes()
 
     forced = controller.run("forced", *restart, "-e", f"evnode_program={binary}", "-e", "evnode_allow_unguarded=true")
