@@ -21,6 +21,7 @@ options:
         are the settings in effect.
       - V(block_timeout_s) is how long to wait for a new block. V(in_maintenance) lists the members in maintenance.
       - V(rollout_error) is why a rolling restart has stopped, or an empty string.
+      - V(binary_test_host) is the member on which a rolling upgrade tests the new binary.
       - V(has_config_inputs) is whether the run has read everything from which the members' configuration is built.
       - V(jwt_rotation_order) and V(passphrase_rotation_hosts) are the hosts that still need the new secret.
       - V(max_rtt_ms) is the maximum RTT between members. If the run has not measured it, it is the recorded one, or 0.

@@ -40,11 +40,14 @@ options:
       - V(sealed) writes the cluster membership to the Raft log. For this, a second node process runs in an isolated
         network namespace, without affecting the running node.
       - V(mode_restored) recreates a missing mode symlink. It does not start the node.
-      - V(binary_checked) changes nothing. It warns if the ev-node version of O(program) is outside the tested range.
       - V(binaries_recorded) returns whether this member has run the binary with O(program_sha256), and records the
         other binaries that it has run.
       - V(binary_tested) changes nothing. It runs O(program), or else the installed binary, in a sandbox. It fails if
         the guard would not work with that binary, and warns about what it could not verify.
+      - V(binary_compared) changes nothing. It compares the member's binaries with O(program_sha256).
+      - V(guard_checked) changes nothing. It fails unless the guard service reads the current leader's Raft entries,
+        and had time to check that leader.
+      - V(upgrade_completed) deletes the previous binaries if the installed one has O(program_sha256).
       - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
       - V(data_moved) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
         aside. It refuses if this member is the leader.
@@ -89,9 +92,11 @@ options:
       - following
       - sealed
       - mode_restored
-      - binary_checked
       - binaries_recorded
       - binary_tested
+      - binary_compared
+      - guard_checked
+      - upgrade_completed
       - restart_checked
       - data_moved
       - joined
@@ -141,6 +146,10 @@ options:
     version_added: 1.3.0
   allow_unguarded:
     description: Whether to accept a new binary even if the guard service does not work with it.
+    type: bool
+    default: false
+  has_run:
+    description: Whether the cluster has run the new binary before, so that the guard service is not checked.
     type: bool
     default: false
   leader_too:
@@ -253,6 +262,14 @@ is_incomplete:
   description: Whether V(joined) would enable the unit or complete an interrupted upgrade.
   returned: if O(state=restart_checked)
   type: bool
+binaries:
+  description: Whether the member needs the new binary, and which one it keeps until that upgrade is complete.
+  returned: if O(state=binary_compared)
+  type: dict
+is_guard_blind:
+  description: Whether the guard service cannot read the Raft log.
+  returned: if O(state=binary_compared)
+  type: bool
 is_outdated:
   description: Whether the services need an upgrade that O(keep_running_guard) has prevented.
   returned: if O(state=services_installed)
@@ -323,6 +340,7 @@ def main() -> None:
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
             "application_flags": {"type": "str", "no_log": True},
             "allow_unguarded": {"type": "bool", "default": False},
+            "has_run": {"type": "bool", "default": False},
             "leader_too": {"type": "bool", "default": False},
             "restart_reason": {"type": "str", "default": ""},
             "members_down": {"type": "list", "elements": "str", "default": []},

@@ -202,7 +202,7 @@ status:
       C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
       C(protection) (V(raft-firewall), V(raft-accounts), V(store-link), V(dead-connections), V(guard),
-      V(guard-raft-log), V(store-flush), V(service-duties)
+      V(guard-raft-log), V(guard-margin), V(store-flush), V(service-duties)
       or V(watch)), C(reason), C(remedy) and C(command), the playbook that the remedy asks to run, or V(null).
     - If O(details=true), C(services) has the version of each of the collection's services that runs on a member.
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If

@@ -19,6 +19,7 @@ import os
 import re
 import typing as t
 
+from .._node.da_polling import can_poll
 from .._system import selinux, trust
 from .._system.as_account import Account, with_account
 from .._system.errors import HaError
@@ -29,6 +30,7 @@ from .._system.trusted_path import TrustedPath, parent, require_trusted, resolve
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
+    from .._types.upgrade import Binaries, KeptBinary
     from .member import Member
 
 _NEXT, _BEFORE = ".next", ".before"
@@ -118,6 +120,34 @@ def plan_upgrade(member: Member) -> Upgrade | None:
 
     path, is_due, kept = with_account(rights, binary, inspect)
     return Upgrade(path, rights, str(member.program), sha256, is_due, kept == sha256) if is_due or kept else None
+
+
+def read_binaries(member: Member) -> Binaries:
+    """Compare the member's binaries with the new one. Raise UpgradeError like ``plan_upgrade``."""
+    binary, sha256 = member.profile["binary"], member.program_sha256
+
+    def inspect(link: TrustedPath) -> Binaries:
+        path = resolve(link)
+        installed, kept = sha256_file(path), find_last_good(path)
+        is_due = installed != sha256
+        last_good: KeptBinary | None = None
+        if kept:
+            last_good = {"path": with_suffix(path, _BEFORE) if is_due else kept, "sha256": sha256_file(kept)}
+        elif is_due:
+            last_good = {"path": _backup_path(path, sha256), "sha256": installed}
+        is_kept = last_good is not None and last_good["sha256"] == sha256
+        polls = None
+        if not is_due:
+            polls = can_poll(path)
+        elif kept and is_kept:
+            polls = can_poll(kept)
+        return {"is_due": is_due, "is_kept": is_kept, "last_good": last_good, "can_poll": polls}
+
+    found = with_account(_select_account(binary, service_account(member.profile)), binary, inspect)
+    if found["can_poll"] is None and member.program and os.path.exists(member.program):
+        source = require_trusted(member.program)
+        found["can_poll"] = can_poll(source) if sha256_file(source) == sha256 else None
+    return found
 
 
 def find_last_good(path: TrustedPath) -> TrustedPath | None:

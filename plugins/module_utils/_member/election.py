@@ -56,6 +56,8 @@ def elect_successor(
     block_time_s = member.block_time_s
     height = index = lag = 0
     grown_at, began_at = -math.inf, clock.monotonic()
+    # Every binary waits until the last block is a block time old, which would hide a new one that waits no longer.
+    min_age_s = block_time_s / 4 if member.program_sha256 else 0.0
     window = DaWindow(node, block_time_s, float(member.profile.get("da_block_time_s") or 0))
 
     def is_idle() -> bool:
@@ -68,7 +70,7 @@ def elect_successor(
             height, grown_at = newest, now if height else grown_at  # the first block may be old
         index = query_member(member.me["raft_address"]).last_index
         lag = index - query_member(address).last_index
-        return lag <= 0 and (is_idle() or now - grown_at < block_time_s / 2)
+        return lag <= 0 and (is_idle() or min_age_s <= now - grown_at < block_time_s / 2)
 
     try:
         wait_until(

@@ -73,6 +73,7 @@ class Member(t.NamedTuple):
     program_sha256: str = ""
     application_flags: str | None = None
     allow_unguarded: bool = False
+    has_run: bool = False
     intake_ports: t.Sequence[int] = ()
     timeout: float = 60.0
     watch_port: int | None = None

@@ -20,8 +20,11 @@ from .._system.trusted_path import TrustedPath
 _USER = "evnode-poll@"
 _HTTP = re.compile(r"^\s*https?://")
 _WITH_USER = re.compile(r"\s*https?://[^/?#]*@")
-_POLL_LOOP = b"starting poll loop"
-"""A log message of the fallback, which came with ev-node 1.1.4. Many binaries do not report their version."""
+_POLL_LOOP = (b"starting poll loop", b"da.(*Subscriber).pollLoop")
+"""A log message and the function name of the fallback, which came with ev-node 1.1.4. A release may change either.
+
+Many binaries do not report their version.
+"""
 
 
 def with_polling(address: str) -> str:
@@ -41,5 +44,6 @@ def is_polling(address: str) -> bool:
 def can_poll(binary: TrustedPath) -> bool:
     # mmap raises ValueError for an empty file.
     with contextlib.suppress(HaError, OSError, ValueError), open_regular(binary) as file:
-        return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ).find(_POLL_LOOP) >= 0
+        content = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
+        return any(content.find(text) >= 0 for text in _POLL_LOOP)
     return False

@@ -2,13 +2,14 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check during a rolling upgrade that the member's guard can read the Raft log of the new binary.
+"""Check during an upgrade that the member's guard works with the new binary.
 
 The guard's own output is the evidence: it may be of another release than this code, and has fewer privileges.
 """
 
 from __future__ import annotations
 
+import contextlib
 import typing as t
 
 from .._member import guard_state
@@ -28,7 +29,39 @@ _MAX_DISTANCE = 5
 """By how many blocks the Raft log and the block store of a member that is in sync may differ."""
 
 
-def find_skip_reason(member: Member, run: Runner) -> str | None:
+class GuardError(HaError):
+    """The guard could not prevent double-signing with the new binary."""
+
+
+def require_working_guard(member: Member, node: NodeClient, run: Runner, clock: Clock) -> list[str]:
+    """Raise GuardError, or return a warning if the guard was not checked.
+
+    A follower's log has what the leader wrote, so the new binary is fully checked only once it leads.
+    """
+    if member.has_run:
+        return []  # the entries of a failed upgrade stay in the log, and must not prevent its undoing
+    if skip_reason := _find_skip_reason(member, run):
+        return [f"It was not checked whether the guard can read the Raft log of the new binary: {skip_reason}."]
+    if problem := _wait_for_guard(member, node, clock):
+        failure = "cannot read the Raft log"
+    elif problem := guard_state.find_early_block(guard_state.guard_directory(member.unit)):
+        failure = "has no time to check a new leader"
+    else:
+        return []
+    raise GuardError(
+        f"With the new binary, the guard on {member.name} {failure}, so it could not prevent double-signing: "
+        f"{problem}. Upgrade the collection first, or accept that risk with -e evnode_allow_unguarded=true"
+    )
+
+
+def is_guard_blind(unit: str) -> bool:
+    with contextlib.suppress(HaError):
+        status = guard_state.read_status(guard_state.guard_directory(unit))
+        return bool(status and status.raft_log_error)
+    return True
+
+
+def _find_skip_reason(member: Member, run: Runner) -> str | None:
     """Return why the guard is not checked, or None if it is."""
     if member.allow_unguarded:
         return "evnode_allow_unguarded is set"
@@ -40,7 +73,7 @@ def find_skip_reason(member: Member, run: Runner) -> str | None:
     return None
 
 
-def wait_for_guard(member: Member, node: NodeClient, clock: Clock) -> str | None:
+def _wait_for_guard(member: Member, node: NodeClient, clock: Clock) -> str | None:
     """Wait until the guard has read a new block in the node's Raft log. After a timeout, return what is wrong."""
     directory = guard_state.guard_directory(member.unit)
     first: int | None = None

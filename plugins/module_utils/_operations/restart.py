@@ -172,10 +172,10 @@ def restart_if_needed(
             if member.successor:
                 with contextlib.suppress(TransferError):  # the node then chooses its successor as it stops
                     elect_successor(member, node, clock)
-        with _with_new_binary(upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
+        with _with_new_binary(member, upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
             height, seconds = restart(active) if reason else catch_up()
             if upgrade:
-                warnings = _require_working_guard(member, node, run, clock)
+                warnings = guard_check.require_working_guard(member, node, run, clock)
     clock.sleep(seconds_until_recovered(member.unit))  # or the gate would refuse to restart the next member
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader produced no block in time.
@@ -185,19 +185,6 @@ def restart_if_needed(
         journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
     is_leader = bool((_read_raft_role(node) or {}).get("is_leader"))
     return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), warnings)
-
-
-def _require_working_guard(member: Member, node: NodeClient, run: Runner, clock: Clock) -> list[str]:
-    """Raise RestartError if the guard cannot read the new binary's Raft log. Warn if that was not checked."""
-    if skip_reason := guard_check.find_skip_reason(member, run):
-        return [f"It was not checked whether the guard can read the Raft log of the new binary: {skip_reason}."]
-    if problem := guard_check.wait_for_guard(member, node, clock):
-        raise RestartError(
-            f"With the new binary, the guard on {member.name} cannot read the Raft log, so it could not prevent "
-            f"double-signing: {problem}. Upgrade the collection first, or accept that risk with "
-            "-e evnode_allow_unguarded=true"
-        )
-    return []
 
 
 def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) -> None:
@@ -212,19 +199,24 @@ def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) ->
 
 
 @contextlib.contextmanager
-def _with_new_binary(upgrade: binary_upgrade.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
+def _with_new_binary(member: Member, upgrade: binary_upgrade.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
     """Install the new binary. If the member does not catch up with it, restore the old one and restart."""
     if upgrade.is_due:
         upgrade.swap()
     try:
         yield
-    except RestartError as exc:
+    except (RestartError, guard_check.GuardError) as exc:
         error = exc.message.rstrip(".")
     else:
-        upgrade.keep()
         return
     upgrade.undo()
-    restart()
+    try:
+        restart()
+    except RestartError as exc:
+        raise RestartError(
+            f"{error}.\nIt was rolled back to its previous binary, but {exc.message.rstrip('.')}.\nThe new binary may "
+            f"have converted its data. To replace that data, run {_rebuild_command(member)}"
+        ) from exc
     raise RestartError(f"{error}. It was rolled back to its previous binary.")
 
 
@@ -292,9 +284,11 @@ def diagnose(member: Member, seconds: float, run: Runner) -> str:
     """Return why a member did not come back according to its node's log, with the remedy if one is known."""
     lines = node_error.read_error_lines(member.unit, seconds, run=run)
     if reason := unrecoverable.reason_from_log(lines):
-        options = f"-e evnode_rebuild={member.name}"
-        if member.profile.get("execution"):
-            options += " -e evnode_seed=copy"
-        return f"{reason}. Run {playbook_command('rebuild')} {options} to rebuild the member"
+        return f"{reason}. Run {_rebuild_command(member)} to rebuild the member"
     error = node_error.quote_error(lines, node_error.read_secrets(member.unit))
     return f"the node's last error: {error}" if error else f"the node has logged no error ({member.service})"
+
+
+def _rebuild_command(member: Member) -> str:
+    seed = " -e evnode_seed=copy" if member.profile.get("execution") else ""
+    return f"{playbook_command('rebuild')} -e evnode_rebuild={member.name}{seed}"

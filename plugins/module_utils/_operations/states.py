@@ -209,28 +209,6 @@ def _switch_to_raft(member: Member, check: bool) -> _mode.Change:
     )
 
 
-def check_new_binary(member: Member, check: bool) -> StateResult:
-    """Warn if the new binary has an untested ev-node version. The running node and its binary are not changed."""
-    from .._member import binary_upgrade
-    from .._node import version
-    from .._system.service_account import service_account
-
-    upgrade = None if check else binary_upgrade.plan_upgrade(member)
-    if not upgrade or not upgrade.is_due:
-        return StateResult([])
-    with upgrade.staged() as binary:
-        found = version.read(binary, member.profile["user"], service_account(member.profile)) or ""
-    if not version.is_newer(found) and not version.is_older(found):
-        return StateResult([])
-    comparison = "newer" if version.is_newer(found) else "older"
-    warning = (
-        f"The binary in evnode_program has version {found}, which is {comparison} than the tested {version.TESTED}. "
-        "The rolling restart continues. If a member does not catch up with it, that member gets its previous binary "
-        "back and the run stops."
-    )
-    return StateResult([], warnings=[warning])
-
-
 def record_binaries(member: Member, check: bool) -> StateResult:
     """Return whether the member ``has_run`` a binary. Record the other ones, which that binary is about to replace."""
     from .._member import binary_history
@@ -250,6 +228,39 @@ def try_binary(member: Member, check: bool) -> StateResult:
         return StateResult([])  # it was not transferred
     warning = require_safe_binary(member)
     return StateResult([], warnings=[warning] if warning else [])
+
+
+def compare_binaries(member: Member, _check: bool) -> StateResult:
+    """Return what the member has of the new binary and of its last good one."""
+    from .._member.binary_upgrade import read_binaries
+    from .guard_check import is_guard_blind
+
+    return StateResult([], returned={"binaries": read_binaries(member), "is_guard_blind": is_guard_blind(member.unit)})
+
+
+def check_guard(member: Member, _check: bool) -> StateResult:
+    """Fail unless the guard works with the binary of the current leader."""
+    from .._node.rpc import NodeClient
+    from .._system.process import run
+    from .._system.wait import SYSTEM_CLOCK
+    from .guard_check import require_working_guard
+
+    node = NodeClient(member.profile["rpc_address"])
+    return StateResult([], warnings=require_working_guard(member, node, run, SYSTEM_CLOCK))
+
+
+def complete_upgrade(member: Member, check: bool) -> StateResult:
+    """Delete the previous binaries if the member has the new one."""
+    from .._member import binary_history
+    from .._member.binary_upgrade import plan_upgrade
+
+    upgrade = plan_upgrade(member)
+    if not upgrade or upgrade.is_due:
+        return StateResult([])
+    if not check:
+        upgrade.keep()
+        binary_history.record(member, {member.program_sha256})
+    return StateResult([f"delete the previous versions of {upgrade.path}"])
 
 
 def check_pending_restart(member: Member, _check: bool) -> StateResult:
@@ -512,9 +523,11 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "following": run_as_follower,
     "sealed": seal_membership,
     "mode_restored": restore_raft_mode,
-    "binary_checked": check_new_binary,
     "binaries_recorded": record_binaries,
     "binary_tested": try_binary,
+    "binary_compared": compare_binaries,
+    "guard_checked": check_guard,
+    "upgrade_completed": complete_upgrade,
     "restart_checked": check_pending_restart,
     "data_moved": empty_data,
     "joined": join_cluster,

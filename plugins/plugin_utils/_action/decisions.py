@@ -36,6 +36,7 @@ from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_warnings
 from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
 from .._operations.uninstall import check_uninstall
+from .._operations.upgrade import plan_upgrade
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
 from .._run.registered import Result
@@ -77,6 +78,7 @@ _DECLARED = (
     Decision(plan_revert, [Result.DISCOVERY_CHAIN, Result.RESTART_SCOPE, Result.RESTART_ORDERED]),
     Decision(plan_run, [Result.DISCOVERY_CHAIN]),
     Decision(plan_transfer_before_rollback, _IN_SYNC),
+    Decision(plan_upgrade, [Result.RESTART_COMPARED]),
     Decision(preflight, [Result.DISCOVERY_CHAIN, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT]),
     Decision(raft_ports, [Result.RAFT_PORTS_READ]),
     Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS]),

@@ -16,6 +16,7 @@ from .._config.timings import max_rtt_ms
 from .._findings.typed_command import typed_command
 from .._operations import rotation
 from .._operations.revert import rollout_error
+from .._operations.upgrade import binary_test_host
 from .._plan.copy_stop import plan_seed_stop
 from .._preflight import probed_ports
 from .._run.actions import ACTIONS
@@ -99,6 +100,7 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "block_timeout_s": block_timeout_s,
     "in_maintenance": in_maintenance,
     "rollout_error": rollout_error,
+    "binary_test_host": binary_test_host,
     "client_parts": list_parts,
     "watch_port": lambda run: run.settings.get("evnode_watch_port"),
     "self_repair": lambda run: run.settings.get("evnode_self_repair"),

@@ -261,7 +261,7 @@ def _polling_note(run: Run, states: Mapping[str, ConfigState]) -> list[str]:
     # The request size test has its own warning.
     names = [name for name in states if not is_size_limited(find_size_test(run, name) or {})]
     inputs = {name: sources.inputs_of(run, name, original) for name in names}
-    waiting = [name for name, each in inputs.items() if not each.polls_da and wants_polling(run, original, each)]
+    waiting = [name for name, each in inputs.items() if not each.polls_da and wants_polling(run, name, original, each)]
     note = (
         f"DA polling, which keeps DA-included heights from freezing, is not on yet for {', '.join(waiting)}. To turn "
         f"it on with a rolling restart, if the DA address accepts large requests, run: {typed_command('restart')}"

@@ -22,12 +22,39 @@ from .original import Original
 from .snapshot import Snapshot
 
 
-def wants_polling(run: Run, original: Original, inputs: Inputs, on_disk: OnDisk | None = None) -> bool:
-    """Return whether polling is turned on, and possible with this binary and these settings."""
-    profile = run.find_sequencer_profile()
+def has_new_binary(run: Run, name: str) -> bool:
+    """Return whether a member has the binary in evnode_program by now."""
+    upgrade, joined = run.result(Result.RESTART_UPGRADE), run.results.get(Result.RESTART_JOINED, name) or {}
+    if not upgrade or joined.get("failed"):
+        return False
+    return name in upgrade["upgraded"] or (name in upgrade["due"] and bool(joined.get("restart_reason")))
+
+
+def _could_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
+    """Return whether the binary that a member had before this run can poll. A new member gets the sequencer's."""
+    profile = run.profiles.get(name)
+    if not profile or profile["mode"] != Mode.RAFT or not profile.get("binary_sha256"):
+        profile = run.find_sequencer_profile()
     # Without a reading of the binary, as in ``status``, a member's own record tells.
-    can_poll = profile["can_poll_da"] if profile and profile.get("binary_sha256") else has_polled(on_disk)
-    if not can_poll or not run.settings.get("evnode_da_polling"):
+    return profile["can_poll_da"] if profile and profile.get("binary_sha256") else has_polled(on_disk)
+
+
+def _can_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
+    """Return whether the binary that a member has after this run can poll."""
+    upgrade = run.result(Result.RESTART_UPGRADE)
+    if upgrade and name in upgrade["due"] and upgrade["can_poll"] is not None:
+        return bool(upgrade["can_poll"])
+    return _could_poll(run, name, on_disk)
+
+
+def has_changed_support(run: Run, name: str, on_disk: OnDisk | None) -> bool:
+    """Return whether a member's previous polling does not suit the binary that this run has installed."""
+    return has_new_binary(run, name) and _can_poll(run, name, on_disk) != _could_poll(run, name, on_disk)
+
+
+def wants_polling(run: Run, name: str, original: Original, inputs: Inputs, on_disk: OnDisk | None = None) -> bool:
+    """Return whether polling is turned on, and possible with a member's binary and these settings."""
+    if not _can_poll(run, name, on_disk) or not run.settings.get("evnode_da_polling"):
         return False
     try:
         settings = desired(original, inputs, original.address).settings()

@@ -20,7 +20,7 @@ from ...module_utils._types.config import OnDisk
 from ...module_utils._types.mode import Mode
 from .._run.registered import Result
 from .._run.run import Run
-from .da_polling import has_polled, may_poll, wants_polling
+from .da_polling import has_changed_support, has_polled, may_poll, wants_polling
 from .desired import Inputs, desired, last_applied, single_arguments, single_yaml
 from .member_files import read_arguments
 from .original import Original, OriginalError, has_own_unit, of_cluster, without_generated
@@ -136,14 +136,15 @@ def inputs_of(run: Run, name: str, original: Original, *, is_invalid: bool = Fal
     """Return the inputs that this run applies: the inventory's, or the last applied ones if those are invalid."""
     inputs = inventory_inputs(run, name)
     checked = run.result(Result.NODE_CONFIG_CHECKED) or {}
-    readings = cluster_readings(run)
+    readings, on_disk = cluster_readings(run), _reading_in_cluster(run, name)
     # A rollback continues if the check itself has failed.
-    if not (is_invalid or checked.get("invalid") or checked.get("failed")):
-        on_disk = _reading_in_cluster(run, name)
-        is_wanted = wants_polling(run, original, inputs, on_disk)
-        return inputs._replace(polls_da=is_wanted and may_poll(run, name, on_disk))
-    # A host that is not a member yet gets the settings of one that is.
-    return last_applied(original, readings.get(name) or readings.get(run.sequencer), inputs)
+    if is_invalid or checked.get("invalid") or checked.get("failed"):
+        # A host that is not a member yet gets the settings of one that is.
+        inputs = last_applied(original, readings.get(name) or readings.get(run.sequencer), inputs)
+        if not has_changed_support(run, name, on_disk):
+            return inputs
+    is_wanted = wants_polling(run, name, original, inputs, on_disk)
+    return inputs._replace(polls_da=is_wanted and may_poll(run, name, on_disk))
 
 
 def _reading_in_cluster(run: Run, name: str) -> OnDisk | None:
@@ -158,7 +159,7 @@ def polling_state(run: Run, name: str) -> t.Literal["on", "wanted", "off"]:
     """Return whether a member polls its DA node whatever the request size test shows, or if it passes, or not."""
     original, on_disk = original_of(run), _reading_in_cluster(run, name)
     inputs = inputs_of(run, name, original)
-    if wants_polling(run, original, inputs, on_disk):
+    if wants_polling(run, name, original, inputs, on_disk):
         return "on" if has_polled(on_disk) else "wanted"
     return "on" if is_polling(str(desired_settings(run, name).get("da.address"))) else "off"
 

@@ -26,6 +26,7 @@ from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
 from .successor import rank_successors, read_rule
+from .upgrade import UpgradePlan
 
 _ALL = "all"
 _REBOOT = "evnode_reboot is set"
@@ -166,15 +167,20 @@ def _choose_canary(
     leaders: Sequence[str],
     rule: SuccessorRule,
 ) -> str | None:
-    """Return the member that takes over from a leader that is about to get new settings.
+    """Return the member that takes over from a leader that is about to get new settings or a new binary.
 
     The first one, so that a quorum keeps proven files. With a new binary the last one, so that no old node follows it.
     """
     followers = [name for name in order if name not in leaders]
-    if not set(leaders) & set(changed):
+    upgrade: UpgradePlan | None = run.result(Result.RESTART_UPGRADE)
+    if upgrade and not upgrade["needs_canary"]:
         return None
-    if not followers:  # an earlier run has given them the settings
+    if not set(leaders) & {*changed, *(upgrade["due"] if upgrade else ())}:
+        return None
+    if not followers:  # an earlier run has updated them
         candidates = [name for name in running if name not in leaders]
+        if upgrade and (upgrade["upgraded"] or not changed):
+            candidates = [name for name in candidates if name in upgrade["upgraded"]]
         return next(iter(rank_successors(rule, candidates, run.results.statuses(Result.RESTART_BEFORE))), None)
     if run.settings.get("evnode_program") or set(followers) - set(running):
         return followers[-1]

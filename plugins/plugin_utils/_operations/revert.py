@@ -9,11 +9,19 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._system.errors import HaError
+from .._config.snapshot import DA_POLLING
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
+from .upgrade import describe_undo
 
-_STEPS = (Result.RESTART_JOINED, Result.RESTART_LED, Result.RESTART_TRANSFERRED, Result.RESTART_GATE)
+_STEPS = (
+    Result.RESTART_JOINED,
+    Result.RESTART_LED,
+    Result.RESTART_GUARDED,
+    Result.RESTART_TRANSFERRED,
+    Result.RESTART_GATE,
+)
 """The tasks that can end a rollout, the most telling error first."""
 
 
@@ -51,7 +59,10 @@ def report_revert(run: Run) -> None:
     )
     lines, failed = [f"{revert['error']}."], _errors(run, Result.RESTART_RESTORED)
     changed = revert["order"] or run.result(Result.RESTART_ORDERED)["changed_members"]
-    if changes := dict.fromkeys(change for name in changed if name in states for change in states[name]["changes"]):
+    changes = list(dict.fromkeys(change for name in changed if name in states for change in states[name]["changes"]))
+    if run.result(Result.RESTART_UPGRADE):  # polling follows the binary
+        changes = [change for change in changes if not change.startswith(DA_POLLING)]
+    if changes:
         lines.append(f"Check these changes in the inventory: {'; '.join(changes)}.")
     for name in revert["order"]:
         if name in failed:
@@ -61,6 +72,6 @@ def report_revert(run: Run) -> None:
         else:
             lines.append(f"{name} has its previous settings from its next start on; other members were not in sync.")
     earlier = [name for name, state in states.items() if not state["changes"]]
-    if _errors(run, Result.RESTART_LED) and earlier:
+    if _errors(run, Result.RESTART_LED) and earlier and changed:
         lines.append(f"{', '.join(earlier)} had these settings before this run, and may be unable to lead.")
-    raise HaError("\n".join(lines))
+    raise HaError("\n".join([*lines, *describe_undo(run)]))

@@ -24,3 +24,12 @@
     fail_msg: "There is no file {{ evnode_program }} on the controller. Correct evnode_program. Nothing was changed."
     quiet: true
   run_once: true
+- name: Check the checksum of the binary
+  ansible.builtin.assert:
+    that:
+      - evnode_program_sha256 | lower in ['', restart_sha256]
+    fail_msg: >-
+      {{ evnode_program }} has the SHA-256 {{ restart_sha256 }}, but evnode_program_sha256 is {{ evnode_program_sha256 }}.
+      Correct the file or the checksum. Nothing was changed.
+    quiet: true
+  run_once: true

@@ -114,12 +114,21 @@
     file: write.yml
   when: inventory_hostname in restart_ordered.written_first and not ansible_check_mode
 
-- name: Test the new settings by making an updated follower the leader
+# An earlier run may have stopped at this check.
+- name: Check the guard of a leader that has the new binary
+  ansible.builtin.include_tasks:
+    file: check_guard.yml
+  when:
+    - restart_upgrade is defined and not ansible_check_mode
+    - inventory_hostname in restart_upgrade.upgraded and restart_before.status.leader | default(false, true)
+    - restart_upgrade.due | length > 0 or restart_upgrade.completes
+
+- name: Test the update by making an updated follower the leader
   ansible.builtin.include_tasks:
     file: prove.yml
   vars:
     restart_member: "{{ restart_ordered.canary }}"
-  when: restart_ordered.canary not in restart_ordered.order + [none] and not ansible_check_mode
+  when: restart_ordered.canary not in restart_ordered.order + [none] and not ansible_check_mode and restart_error | length == 0
 
 - name: Restart the members one at a time
   ansible.builtin.include_tasks:
@@ -129,10 +138,22 @@
     loop_var: restart_member
     extended: true
 
+- name: Check the guards after an upgrade without a canary
+  ansible.builtin.include_tasks:
+    file: check_guard.yml
+  when: restart_completes and restart_ordered.canary is none and restart_error | length == 0
+
 - name: Revert the changed members after a failure
   ansible.builtin.include_tasks:
     file: revert.yml
   when: restart_error | length > 0
+
+- name: Delete the previous binary
+  evnode.sequencer_ha.member:
+    state: upgrade_completed
+    program_sha256: "{{ restart_sha256 }}"
+  timeout: 300
+  when: restart_completes
 
 # A member that this run has not restarted may still be the leader, with a long lease.
 - name: Apply the final Raft timeouts after all nodes have restarted

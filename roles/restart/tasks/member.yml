@@ -10,12 +10,6 @@
     - name: Transfer the new binary
       ansible.builtin.import_tasks:
         file: transfer.yml
-    - name: Check the ev-node version of the new binary
-      evnode.sequencer_ha.member:
-        state: binary_checked
-        program: "{{ restart_copy }}"
-        program_sha256: "{{ restart_sha256 }}"
-      when: restart_upgrades
     - name: Transfer leadership before the reboot
       evnode.sequencer_ha.member:
         state: leadership_transferred
@@ -29,6 +23,13 @@
       vars:
         restart_da_start_height: "{{ restart_scope.frozen[inventory_hostname] | default(0) }}"
       when: restart_predicted | length > 0 or restart_repairs
+
+    # The guard of an earlier release does not report an early block.
+    - name: Update the member's services before the upgrade
+      evnode.sequencer_ha.member:
+        state: services_installed
+        watch_port: "{{ evnode_http_port }}"
+      when: restart_upgrades and restart_predicted | length == 0
 
     - name: Restart the node
       ansible.builtin.include_tasks:

@@ -10,6 +10,7 @@
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_wanted_sha256 }}"
     allow_unguarded: "{{ evnode_allow_unguarded }}"
+    has_run: "{{ restart_upgrade.has_run | default(false) }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"

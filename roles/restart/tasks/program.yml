@@ -2,15 +2,30 @@
 - name: Read the new binary
   ansible.builtin.import_tasks:
     file: checksum.yml
-- name: Check that the binary can be replaced on every member
-  evnode.sequencer_ha.member:
-    state: restart_checked
-    program: "{{ restart_copy }}"
-    program_sha256: "{{ restart_sha256 }}"
-  timeout: 300
-  when: restart_upgrades
-- name: Report that check mode skips the version check
-  ansible.builtin.debug:
-    msg: The ev-node version of the new binary is not checked with --check. A real run checks it before the first restart.
+
+- name: Find the members that need the new binary
+  ansible.builtin.import_tasks:
+    file: compare.yml
+
+- name: Test the new binary
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.preflight
+    tasks_from: binary.yml
+  vars:
+    preflight_binary_host: "{{ restart_test_host }}"
+    preflight_binary_sha256: "{{ restart_sha256 }}"
+
+- name: Read from a download whether the new binary can poll the DA node
+  ansible.builtin.include_tasks:
+    file: "{{ item }}"
+  loop: [transfer.yml, compare.yml]
+  when: restart_from_url and inventory_hostname == restart_test_host and not ansible_check_mode
+
+- name: Plan the upgrade
+  evnode.sequencer_ha.decide:
+    about: plan_upgrade
+    values:
+      selected: "{{ restart_scope.selected }}"
+      file: "{{ '' if restart_from_url else restart_file.stat.path }}"
   run_once: true
-  when: ansible_check_mode
+  register: restart_upgrade

@@ -1,5 +1,5 @@
 ---
-# Some settings fail only on a leader. Until one has produced blocks with them, the old leader keeps its files.
+# Some settings and binaries fail only on a leader. Until one has produced blocks with them, the old leader keeps its files.
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
@@ -18,6 +18,7 @@
   evnode.sequencer_ha.member:
     state: leadership_transferred
     successor: "{{ restart_member }}"
+    program_sha256: "{{ restart_wanted_sha256 }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   register: restart_transferred
@@ -31,3 +32,8 @@
   register: restart_led
   ignore_errors: true
   when: inventory_hostname == restart_member and restart_gate is not failed
+
+- name: Check the guards before the old leader is upgraded
+  ansible.builtin.include_tasks:
+    file: check_guard.yml
+  when: restart_upgrade is defined and inventory_hostname not in restart_scope.down and restart_error | length == 0

@@ -5,7 +5,7 @@
     file: member.yml
   when: restart_error | length == 0
 
-- name: Prove the new settings on a leader
+- name: Prove the update on a leader
   ansible.builtin.include_tasks:
     file: prove.yml
   when: restart_member == restart_ordered.canary and restart_error | length == 0

@@ -6,7 +6,7 @@
     owner: root
     group: root
     mode: "0700"
-  when: restart_upgrades and not restart_from_url
+  when: restart_transfers and not restart_from_url
 - name: Download the new binary on the member
   ansible.builtin.get_url:
     url: "{{ evnode_program }}"
@@ -16,4 +16,4 @@
     group: root
     mode: "0700"
   timeout: 1800
-  when: restart_upgrades and restart_from_url
+  when: restart_transfers and restart_from_url

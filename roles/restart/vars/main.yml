@@ -21,3 +21,6 @@ restart_error: "{{ lookup('evnode.sequencer_ha.run_value', 'rollout_error') }}"
 restart_is_requested: "{{ not restart_only_followers | default(false) }}" # other runs install no binary and reboot no host
 restart_installs: "{{ restart_is_requested and evnode_program | length > 0 and inventory_hostname in restart_scope.selected }}"
 restart_reboots: "{{ restart_is_requested and evnode_reboot | bool }}"
+restart_completes: "{{ restart_upgrade.completes | default(false) and restart_scope.down | length == 0 and not ansible_check_mode }}"
+restart_transfers: "{{ restart_upgrades and not restart_compared.binaries.is_kept | default(false) }}"
+restart_test_host: "{{ lookup('evnode.sequencer_ha.run_value', 'binary_test_host') }}"

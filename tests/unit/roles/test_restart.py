@@ -85,3 +85,29 @@ def test_a_canary_that_cannot_lead_is_reverted_and_ends_the_rollout(tmp_path: Pa
     writes = [(call.host, call.arguments["previous"]) for call in run.calls if "previous" in call.arguments]
     assert writes == [(canary, False), (canary, True)]
     assert f"{canary} runs with its previous settings again." in run.shown
+
+
+def upgrade(tmp_path: Path, **settings: Any) -> tuple[dict[str, Any], dict[str, Any]]:
+    (tmp_path / "new").write_text("new")
+    hosts, answers = rollout(evnode_program=str(tmp_path / "new"), **settings)
+    binaries = {"is_due": True, "is_kept": False, "last_good": {"path": "/old", "sha256": "ab"}, "can_poll": None}
+    answers["member"] = {"restart_reason": "a new binary is staged", "binaries": binaries, "has_run": True}
+    return hosts, answers
+
+
+@pytest.mark.parametrize("is_guarded", [True, False])
+def test_the_old_leader_and_the_old_binaries_stay_until_the_guards_pass(tmp_path: Path, is_guarded: bool) -> None:
+    hosts, answers = upgrade(tmp_path)
+    answers["member"]["state=guard_checked"] = {"failed": not is_guarded, "msg": "the log is unreadable"}
+    no_copy = json.dumps({"restart_upgrades": False})
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "-e", no_copy, code=0 if is_guarded else 2)
+    expected = ["joined", "joined", "leading", *["guard_checked"] * 3, "joined", *["upgrade_completed"] * 3]
+    states = [state for call in run.calls if (state := call.arguments.get("state")) in expected]
+    assert states == (expected if is_guarded else expected[:6])
+    assert ("evnode_program=file:///old" in run.shown) is not is_guarded
+
+
+def test_a_local_binary_must_have_the_stated_checksum(tmp_path: Path) -> None:
+    hosts, answers = upgrade(tmp_path, evnode_program_sha256="ab" * 32)
+    run = run_with_stubs(tmp_path, [role("restart", "checksum")], hosts, answers, code=2)
+    assert "but evnode_program_sha256 is abab" in " ".join(run.shown.split())

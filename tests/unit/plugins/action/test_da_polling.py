@@ -209,3 +209,32 @@ def test_a_change_of_polling_is_flagged_for_the_task_that_updates_the_unit() -> 
 def test_the_label_of_the_change_is_the_term_of_the_manual() -> None:
     """The upgrade guide tells the operator to look for it in the output."""
     assert DA_POLLING in (CHECKOUT / "docs/operate/upgrade-collection.md").read_text()
+
+
+def will_poll(cluster: Cluster, **options: bool) -> list[str]:
+    run = cluster.inventory()
+    return [name for name in run.names if sources.inputs_of(run, name, sources.original_of(run), **options).polls_da]
+
+
+@pytest.mark.parametrize(
+    ("can_poll", "planned", "reverted"),
+    [(True, ["m2", "m3"], ["m2"]), (False, ["m1"], ["m1", "m3"])],
+    ids=["upgrade", "downgrade"],
+)
+def test_polling_follows_the_binary_that_will_run(can_poll: bool, planned: list[str], reverted: list[str]) -> None:
+    cluster = Cluster().migrate() if can_poll else migrated()
+    cluster.tags = ["restart"]
+    cluster.read()
+    cluster.shared["restart_upgrade"] = {"due": ["m2", "m3"], "upgraded": [], "can_poll": can_poll}
+    assert will_poll(cluster) == planned
+    cluster.registered["m2"]["restart_joined"] = {"restart_reason": "a new binary is staged"}
+    cluster.registered["m3"]["restart_joined"] = {"failed": True}
+    assert will_poll(cluster, is_invalid=True) == reverted
+
+
+def test_each_member_polls_only_if_its_own_binary_can() -> None:
+    cluster = migrated()
+    cluster.read()
+    profile = {**cluster.shared["discovery_chain"]["sequencer"], "mode": "raft", "can_poll_da": False}
+    cluster.registered["m2"]["discovery_self"]["sequencer"] = profile
+    assert will_poll(cluster) == ["m1", "m3"]

@@ -131,3 +131,18 @@ def test_a_new_binary_is_synced_before_it_is_renamed(host: Host, monkeypatch: py
     number = host.program.stat().st_ino
     assert [name for name, inode in done if inode == number] == ["sync", "evnode.next", "evnode"]
     assert done[-1] == ("sync", host.directory.stat().st_ino)
+
+
+def test_the_announced_file_is_the_last_good_binary_until_the_upgrade_is_complete(host: Host) -> None:
+    (host.directory / "evnode.before-christmas").write_text("the operator's")
+    for content in (NEW, "another program", NEW):
+        host.copy.write_text(content)
+        sha256 = hashlib.sha256(content.encode()).hexdigest()
+        host.member = Member(host.member.profile, {}, "node-2", program=str(host.copy), program_sha256=sha256)
+        announced, upgrade = binary_upgrade.read_binaries(host.member)["last_good"], host.upgrade()
+        upgrade.write_staged()
+        upgrade.swap()
+        assert announced and announced == binary_upgrade.read_binaries(host.member)["last_good"]
+        assert (host.directory / announced["path"]).read_text() == "the old program"
+    host.upgrade().keep()
+    assert sorted(os.listdir(host.directory)) == ["evnode", "evnode.before-christmas"]

@@ -15,7 +15,10 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import version
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.states import check_new_binary
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.new_binary import (
+    evaluate_report,
+    read_version,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_user import Outcome
 from tests.unit.plugins.conftest import USER, write_script
@@ -77,7 +80,8 @@ def test_restart_warns_about_an_untested_binary(public_dir: Path, stamp: str, wa
         program=str(new),
         program_sha256=hashlib.sha256(new.read_bytes()).hexdigest(),
     )
-    done = check_new_binary(member, False)
-    assert [f"{stamp}, which is {warning}" in text for text in done.warnings] == [True] * bool(warning)
-    assert not done.changes and new.exists() and "exit 1" in old.read_text()
+    report: t.Any = {"missing_settings": [], "passed": [], "failed": {}, "untested": []}
+    text = evaluate_report(report, read_version(member), allow_unguarded=False)
+    assert f"{stamp}, which is {warning}" in str(text) if warning else text is None
+    assert new.exists() and "exit 1" in old.read_text()
     assert list(old.parent.iterdir()) == [old]

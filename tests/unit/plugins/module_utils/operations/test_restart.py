@@ -287,6 +287,9 @@ class Binaries:
         return {path.name: path.read_text() for path in self.directory.iterdir()}
 
 
+UPGRADED = {"evnode": "second", f"evnode.before-{hashlib.sha256(b'second').hexdigest()[:12]}": "first"}
+
+
 @pytest.fixture
 def binaries(root_dir):
     return Binaries(root_dir)
@@ -298,7 +301,7 @@ def test_a_new_binary_replaces_the_old_one(restart, binaries):
     assert restart(Node([10, 11]), host, check=True, **options).reason == "a new binary is staged"
     assert binaries.copy.exists() and [path.name for path in binaries.directory.iterdir()] == ["evnode"]
     assert restart(Node([10, 11]), host, **options).reason == "a new binary is staged"
-    assert (binaries.installed(), host.order) == ({"evnode": "second"}, [f"restart {NODE}"])
+    assert (binaries.installed(), host.order) == (UPGRADED, [f"restart {NODE}"])
 
 
 DOWN = [RpcError("refused", "down")] * 31
@@ -352,7 +355,7 @@ def test_a_binary_whose_raft_log_the_guard_cannot_read_is_rolled_back(restart, b
     assert binaries.installed() == {"evnode": "first"}
     (warning,) = restart(node, node.host, allow_unguarded=True, **binaries.upload("second")).warnings
     assert "evnode_allow_unguarded is set" in warning
-    assert binaries.installed() == {"evnode": "second"}
+    assert binaries.installed() == UPGRADED
 
 
 def test_an_upgrade_warns_only_if_the_guard_could_not_be_checked(restart, binaries, guard):
@@ -360,6 +363,28 @@ def test_an_upgrade_warns_only_if_the_guard_could_not_be_checked(restart, binari
     assert not restart(node, node.host, **binaries.upload("second")).warnings
     (warning,) = restart(node, Host(), **binaries.upload("third")).warnings
     assert "evnode-guard-ev-node.service is not running" in warning
+
+
+def test_a_blind_guard_does_not_prevent_the_return_to_the_kept_binary(restart, binaries, guard):
+    first = binaries.upload("first")
+    restart(Node([10, 11]), **binaries.upload("second"))
+    restart(Node([10, 11]), **binaries.upload("third"))
+    node = guard(lambda _height: 12, "an entry is not a block")
+    assert not restart(node, node.host, has_run=True, **first).warnings
+    assert binaries.installed()["evnode"] == "first"
+
+
+def test_an_early_first_block_fails_the_guard_check(restart, binaries, guard):
+    node = guard(lambda height: height)
+    for name in (guard_state.EARLY_TERM, guard_state.PRODUCING_TERM):
+        guard_state.publish_height(str(node.directory), name, 4)
+    with pytest.raises(RestartError, match="has no time to check a new leader"):
+        restart(node, node.host, **binaries.upload("second"))
+
+
+def test_a_member_that_no_longer_starts_with_its_previous_binary_needs_a_rebuild(restart, binaries):
+    with pytest.raises(RestartError, match=r"(?s)did not catch up.*previous binary, but .* evnode_rebuild=node-2"):
+        restart(Node([10, *DOWN]), **binaries.upload("second"))
 
 
 class Killed(BaseException):
@@ -389,7 +414,7 @@ def test_an_interrupted_upgrade_is_finished_by_the_next_run(restart, binaries, i
         with pytest.raises(RestartError, match="It was rolled back to its previous binary"):
             restart(Node([10, *DOWN, 10, 11]), host, **options)
     binaries.copy.unlink()
-    assert binaries.installed() == {"evnode": "second" if comes_up else "first"}
+    assert binaries.installed() == (UPGRADED if comes_up else {"evnode": "first"})
 
 
 def test_a_member_keeps_its_binary_if_the_others_are_not_in_sync(restart, binaries):

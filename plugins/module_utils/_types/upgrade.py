@@ -1,0 +1,27 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""What a member reports before an upgrade of its binary."""
+
+from __future__ import annotations
+
+import typing as t
+
+
+class KeptBinary(t.TypedDict):
+    path: str
+    sha256: str
+
+
+class Binaries(t.TypedDict):
+    """``is_due``: the member has another binary than the new one. ``is_kept``: the new one needs no transfer.
+
+    ``last_good``: the binary that it keeps while it runs the new one, None if that upgrade is complete.
+    ``can_poll``: whether the new binary can poll its DA node, None if the member has no copy of it.
+    """
+
+    is_due: bool
+    is_kept: bool
+    last_good: KeptBinary | None
+    can_poll: bool | None
