@@ -118,8 +118,29 @@ def executable(pid: int | str, proc: TrustedPath = PROC) -> Executable:
 
 
 def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
-    """Return whether the binary of a running process has been replaced since it started."""
-    return executable(pid, proc).is_deleted
+    """Return whether the path by which a process was started no longer leads to its binary.
+
+    The file may have been overwritten or moved aside, or a symbolic link may have been switched.
+    """
+    running = executable(pid, proc)
+    if running.is_deleted or not running.reported_path:
+        return running.is_deleted
+    try:
+        command = os.fsdecode((read_bytes(join(proc, str(pid), "cmdline")) or b"").partition(b"\0")[0])
+        # The paths of a process with its own root directory mean nothing here.
+        if (
+            command == running.reported_path
+            or not os.path.isabs(command)
+            or not os.path.samefile(f"{proc}/{pid}/root", "/")
+        ):
+            return False
+        binary = os.stat(f"{proc}/{pid}/exe")
+    except (FileError, OSError):  # the process has exited
+        return False
+    try:
+        return not os.path.samestat(binary, os.stat(command))
+    except OSError as exc:
+        return isinstance(exc, FileNotFoundError)
 
 
 def read_variable(pid: int, name: str, proc: TrustedPath = PROC) -> str | None:
