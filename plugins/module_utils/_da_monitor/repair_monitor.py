@@ -12,6 +12,7 @@ import math
 import typing as t
 
 from .._member.da_config import has_start_height
+from .._member.da_gap import is_reading_gap, read_uptime_s
 from .._node.da_blobs import read_blobs
 from .._node.da_client import DaSettings
 from .._node.da_polling import is_polling
@@ -198,6 +199,8 @@ class RepairMonitor:
         if start_height is None:
             raise HaError("da.start_height is set" if is_pinned else "it has not seen any block included")
         read_blobs(settings, self._node.namespaces()["header"], start_height, timeout=_DA_TIMEOUT_S)
+        if is_reading_gap(self._node, settings, read_uptime_s(self._unit), self._clock):
+            raise HaError("it may still be reading the DA heights that passed while it was stopped")
         return start_height
 
     def _log(self, level: int, cause: str, reason: str) -> None:

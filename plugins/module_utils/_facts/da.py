@@ -11,6 +11,7 @@ import os
 import typing as t
 
 from .._member.da_config import read_da_settings, read_proxy_variables
+from .._member.da_gap import is_reading_gap, read_uptime_s
 from .._member.da_start import read_start_height
 from .._node import da_client
 from .._node.da_progress import included_height, read_progress, submitted_height
@@ -40,9 +41,20 @@ def read_da_status(rpc_address: str, member_unit: str | None, *, measures: bool 
         ).ok
     if member_unit:
         status["access"] = probe_member(member_unit)
+        if status.get("is_advancing") is False and _is_reading_gap(rpc_address, member_unit):
+            status["is_reading_gap"] = True
         if start_height := read_start_height(member_unit):
             status["start_height"] = start_height
     return status
+
+
+def _is_reading_gap(rpc_address: str, unit: str) -> bool:
+    try:
+        settings = read_da_settings(unit).with_proxy(read_proxy_variables(unit))
+        ask = functools.partial(is_reading_gap, NodeClient(rpc_address), settings, read_uptime_s(unit))
+        return request_unprivileged(unit_account(unit), ask, _PROBE_TIMEOUT_S)
+    except (HaError, OSError):
+        return False
 
 
 def probe_member(unit: str) -> dict[str, t.Any]:

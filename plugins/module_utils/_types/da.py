@@ -57,7 +57,7 @@ class DaProgress(t.TypedDict):
 
 
 class DaStatus(DaProgress, total=False):
-    """``is_advancing`` is measured only if the included height lags.
+    """``is_advancing`` is measured only if the included height lags, and ``is_reading_gap`` if it does not advance.
 
     Only cluster members have ``access``, and the ``start_height`` that is recorded for their next start.
     """
@@ -65,6 +65,7 @@ class DaStatus(DaProgress, total=False):
     access: DaAccess
     start_height: int
     is_advancing: bool
+    is_reading_gap: bool
 
 
 class DaReading(t.TypedDict, total=False):

@@ -144,7 +144,7 @@ def is_inclusion_behind(progress: DaProgress, settings: Mapping[str, object]) ->
 
 
 def is_frozen(status: DaStatus, settings: Mapping[str, object]) -> bool:
-    return is_inclusion_behind(status, settings) and not status.get("is_advancing")
+    return is_inclusion_behind(status, settings) and not (status.get("is_advancing") or status.get("is_reading_gap"))
 
 
 def inclusion_lag_s(status: Status | None) -> float:
@@ -246,6 +246,12 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
         da = status["da"]
         if status["raft"] and da and da.get("is_advancing") and is_inclusion_behind(da, settings):
             yield Finding("da-catching-up", NOTICE, name, f"Its {describe_inclusion_lag(da)}, and rising.", "")
+        if status["raft"] and da and da.get("is_reading_gap") and is_inclusion_behind(da, settings):
+            message = (
+                f"Its {describe_inclusion_lag(da)}. It may still be reading the DA heights that passed while it was "
+                "stopped."
+            )
+            yield Finding("da-catching-up", NOTICE, name, message, "Wait, because a restart makes it begin again.")
         if status["raft"] and da and da["included"] and not is_inclusion_behind(da, settings):
             caught_up.append(name)
     if pinned := [name for name in caught_up if _overrides(run, name).get("da.start_height")]:

@@ -29,7 +29,7 @@ class Member(FakeCluster):
     def __init__(self, clock: FakeClock) -> None:
         super().__init__(clock)
         self.config, self.address, self.backoff = CONFIG, "http://evnode-poll@da", Backoff()
-        self.is_pinned = self.is_pruned = self.has_recovered = False
+        self.is_pinned = self.is_pruned = self.has_recovered = self.is_reading = False
         self.requests: list[tuple[int, str, str | None]] = []
 
     @property
@@ -71,6 +71,8 @@ def member(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock) -> Member:
         "has_start_height": lambda _unit: fake.is_pinned,
         "find_start_height": lambda *_arguments: 7,
         "read_blobs": fake.read_blobs,
+        "read_uptime_s": lambda _unit: 0,
+        "is_reading_gap": lambda *_arguments: fake.is_reading,
         "send_request": fake.send,
     }.items():
         monkeypatch.setattr(repair_monitor, name, replacement)
@@ -121,6 +123,7 @@ def test_a_member_that_has_just_returned_costs_the_turn(member: Member) -> None:
     [
         ("address", "http://da", "it does not poll"),
         ("is_pinned", True, "da.start_height is set"),
+        ("is_reading", True, "may still be reading"),
         ("is_pruned", True, "below Tail"),
         ("config", CONFIG._replace(start_files=[("/nonexistent/key", os.R_OK)]), "could not start again"),
         ("backoff", Backoff(7, 0.0), "repair 7 has not helped"),
