@@ -50,7 +50,12 @@ def settings() -> Iterator[str]:
 
 def actions() -> Iterator[str]:
     """Yield a table of what the actions do while a member is unavailable."""
-    labels = {Absence.REFUSED: "Refused", Absence.IF_SPARE: "If spare", Absence.UNCHECKED: "Own rules"}
+    labels = {
+        Absence.REFUSED: "Refused",
+        Absence.IF_SPARE: "If spare",
+        Absence.DOWN: "Own rules",
+        Absence.UNCHECKED: "Own rules",
+    }
     rows: dict[str, list[str]] = {}
     for name, action in ACTIONS.items():
         halted = "Allowed" if action.during_halt else "Refused"

@@ -5,7 +5,7 @@
   vars:
     playbook_tags: [backup]
 
-- name: Back up a follower
+- name: Back up a member
   ansible.builtin.import_playbook: parts/backup.yml
 
 - name: Check the health of the chain

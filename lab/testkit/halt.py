@@ -9,6 +9,10 @@ from pathlib import Path
 
 from lab import chain, machine
 from lab.settings import Settings
+from lab.testkit.imitations import Release, imitate, is_standin
+
+ACCEPT_LAG = ("-e", "evnode_resume_accept_lag=true")
+"""For a binary with the same rules. On a busy machine, a member can stop one block before the others."""
 
 
 def confirmation(lab: Settings) -> tuple[str, str]:
@@ -18,6 +22,17 @@ def confirmation(lab: Settings) -> tuple[str, str]:
 def write_new_binary(lab: Settings, directory: Path, name: str = "next-release") -> Path:
     path = directory / name
     path.write_bytes(chain.binary(lab).read_bytes() + name.encode())
+    return path
+
+
+def write_breaking_binary(lab: Settings, directory: Path) -> Path:
+    """Write a copy of the stand-in or of testapp that computes another state root."""
+    original, path = chain.binary(lab), directory / "other-state-root"
+    if is_standin(original):
+        return imitate(original, Release.STATE_ROOT, directory)
+    content = original.read_bytes()
+    assert b"%s:%s;" in content, f"{original} does not format its state root like testapp"
+    path.write_bytes(content.replace(b"%s:%s;", b"%s=%s;"))
     return path
 
 

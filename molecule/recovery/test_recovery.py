@@ -229,7 +229,7 @@ def test_a_halt_stops_all_members_until_they_resume_with_one_binary(
     machine.execute(leader, ["systemctl", "start", cluster.layout.unit], check=False)
     assert halt.list_running(cluster) == []
 
-    run_playbook(controller, "resume", *halt.confirmation(cluster), "-e", f"evnode_program={binary}")
+    run_playbook(controller, "resume", *halt.confirmation(cluster), *halt.ACCEPT_LAG, "-e", f"evnode_program={binary}")
     assert find_problems(cluster) == []
     assert halt.list_running(cluster, binary) == [host.name for host in cluster.hosts]
     assert history.blocks(cluster, leader, 1, len(produced)) == produced
@@ -241,7 +241,7 @@ def test_a_halt_without_the_sequencer_host_ends_with_a_new_binary_on_all_members
 ) -> None:
     (absent, rebooted, _other), confirmed = cluster.hosts, halt.confirmation(cluster)
     binary = halt.write_new_binary(cluster, directory, "later-release")
-    upgrade = (*confirmed, "-e", f"evnode_program={binary}")
+    upgrade = (*confirmed, *halt.ACCEPT_LAG, "-e", f"evnode_program={binary}")
     machine.shutdown(absent)
     power.wait_for_leader(cluster, cluster.hosts[1:])
     (last,) = set(map(int, re.findall(r"halted after block (\d+)", run_playbook(controller, "halt", *confirmed).text)))
@@ -268,7 +268,15 @@ def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Contr
     run_playbook(controller, "halt", *confirmed)
     assert run_playbook(controller, "halt", *confirmed).count("changed") == 0
     run_playbook(controller, "resume", *confirmed, "--check")
-    run_playbook(controller, "resume", *confirmed, "-e", "evnode_program=/usr/bin/true", error="not an ev-node binary")
+    run_playbook(
+        controller,
+        "resume",
+        *confirmed,
+        *halt.ACCEPT_LAG,
+        "-e",
+        "evnode_program=/usr/bin/true",
+        error="not an ev-node binary",
+    )
     run_playbook(controller, "resume", "-e", f"evnode_maintenance={late.name}", error="Reason: halted")
     assert halt.list_running(cluster) == []
 

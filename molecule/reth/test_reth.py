@@ -115,7 +115,7 @@ def test_halt_with_a_new_binary(cluster, controller, directory, traffic):
         )
         if host == cluster.hosts[0]:
             assert "The chain file differs" in controller.run("early", "--tags", "resume", *confirmed).text
-    controller.run_tags("resume", *confirmed, "-e", f"evnode_program={binary}")
+    controller.run_tags("resume", *confirmed, *halt.ACCEPT_LAG, "-e", f"evnode_program={binary}")
     assert len(halt.list_running(cluster, binary)) == len(cluster.hosts)
 
 

@@ -20,3 +20,4 @@
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.lock
         tasks_from: release.yml
+      ignore_unreachable: true # the health check reports it

@@ -15,7 +15,7 @@ from ..module_utils._backup.manifest import CONFIG, SECRETS
 from ..module_utils._node import flags
 from ..module_utils._system import unit_file, unit_writer
 from ..module_utils._system.paths import CONFIG_DIR, MODE_FILES
-from ..module_utils._types.backup import Manifest
+from ..module_utils._types.backup import HaltedBlock, Manifest
 from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config import backup_config, node_yaml
 from ..plugin_utils._config.secret_files import root_paths, sources
@@ -49,6 +49,7 @@ class ActionModule(ActionBase):
                 f"Wrote the backup of height {answer['height']} to {name}:{answer['path']}. {contents} Keep "
                 f"evnode_restore_sha256={answer['sha256']} apart from the backup, so that a restore can detect changes."
             )
+            result["summary"] += _describe_halt(arguments.get("halted_block"))
             stats = {"evnode_last_backup": f"{name}:{answer['path']}", "evnode_last_backup_sha256": answer["sha256"]}
             result["ansible_stats"] = {"data": stats, "per_host": False, "aggregate": False}
         return result
@@ -86,6 +87,10 @@ class ActionModule(ActionBase):
             files.update({f"{SECRETS}/{file}": content for file, content in contents.items()})
         node = backup_config.unit_profile(profile)
         node["application_flags"] = hide(node["application_flags"])
+        # The next release may already be installed on a halted member.
+        node["binary_sha256"] = (self._task.args.get("halted_block") or {}).get("binary_sha256") or node[
+            "binary_sha256"
+        ]
         manifest: Manifest = {
             "member": name,
             "cluster": profile["cluster"],
@@ -96,3 +101,15 @@ class ActionModule(ActionBase):
             "node": node,
         }
         return manifest, {file: base64.b64encode(content).decode() for file, content in files.items()}
+
+
+def _describe_halt(block: HaltedBlock | None) -> str:
+    if not block:
+        return ""
+    last = block["halt_height"]
+    if block["height"] == last:
+        return " It has the last block before the halt."
+    if not last:
+        return " WARNING: Neither its real height nor the last block before the halt is known."
+    found = "It lacks the last blocks before the halt" if block["height"] else "Its real height is unknown"
+    return f" WARNING: {found}. A restore has to reach block {last}, if necessary from the DA layer or a full node."

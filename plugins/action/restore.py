@@ -109,7 +109,7 @@ class ActionModule(ActionBase):
                     "the cause, and run again"
                 )
             is_over = is_stalled or 0 < timeout < now - started
-            if is_over or not (gate.da_problem(sync) or gate.nodes_ahead(sync)):
+            if is_over or not (gate.da_problem(sync) or gate.nodes_ahead(sync) or sync["height"] < restore.halt_height):
                 return {"summary": gate.describe_sync(run, sync)}
             if live.on:
                 live.write(Display(), f"height {sync['height']}, DA layer read up to {sync['da']['next_height'] - 1}")
@@ -119,7 +119,7 @@ class ActionModule(ActionBase):
         run, height = self._run, 0
         if run.results.get(Result.RESTORE_CHECKED, run.sequencer)["mode"] != Mode.SINGLE:
             sync: Sync = self._call("synced", restore)["sync"]
-            gate.require_confirmation(run, sync, restore.signer_address)
+            gate.require_confirmation(run, sync, restore.signer_address, restore.halt_height)
             height = sync["height"]
         answer = self._call("producing", restore, height=height)
         summary = [

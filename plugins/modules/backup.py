@@ -32,9 +32,11 @@ options:
       - V(estimated) changes nothing, and fails if the disk space or the stop limit would not suffice.
       - V(copied) copies the live data, V(checkpoint) stops the node to copy the changes, and V(finished) adds the
         configuration, the manifest and the checksums.
+      - On a leader that needs the follower for its quorum, V(drained) closes the client ports, and V(reopened) opens
+        them again. A timer does that a minute after the stop limit.
     type: str
     required: true
-    choices: [estimated, copied, checkpoint, finished]
+    choices: [estimated, copied, checkpoint, finished, drained, reopened]
   directory:
     description: The directory in which the backup gets a subdirectory.
     type: path
@@ -50,6 +52,16 @@ options:
   stop:
     description: How long the node may stay stopped, and whether that causes downtime. The role computes it.
     type: dict
+  halted_block:
+    description: The last block of a halted member. V(copied) then makes a consistent copy, which needs no checkpoint.
+    type: dict
+    version_added: 1.3.0
+  intake_ports:
+    description: TCP ports for client traffic. If the list is empty, the ports of the node's own process are used.
+    type: list
+    elements: int
+    default: []
+    version_added: 1.3.0
   manifest:
     description: The member's description for the manifest. Set by the action plugin.
     type: dict
@@ -99,7 +111,9 @@ import base64
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._backup import create
-from ..module_utils._member.member import Client
+from ..module_utils._backup.leader import drain_leader
+from ..module_utils._member.drain import end_drain
+from ..module_utils._member.member import Client, Member
 from ..module_utils._system.errors import HaError
 from ..module_utils._types.copy_stop import StopPolicy, default_limit_s
 
@@ -110,13 +124,19 @@ _MAX_TIMEOUT_S = 10**6
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": ["estimated", "copied", "checkpoint", "finished"]},
+            "state": {
+                "type": "str",
+                "required": True,
+                "choices": ["estimated", "copied", "checkpoint", "finished", "drained", "reopened"],
+            },
             "profile": {"type": "dict", "required": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
             "directory": {"type": "path", "required": True},
             "run": {"type": "str", "required": True},
             "timeout": {"type": "int", "default": 0},
             "stop": {"type": "dict"},
+            "halted_block": {"type": "dict"},
+            "intake_ports": {"type": "list", "elements": "int", "default": []},
             "manifest": {"type": "dict", "default": {}},
             "files": {"type": "dict", "default": {}, "no_log": True},
         },
@@ -130,6 +150,13 @@ def main() -> None:
     try:
         if params["state"] == "estimated":
             module.exit_json(changed=False, estimate=create.check_feasible(job, stop))
+        elif params["state"] == "drained":
+            leader = Member(params["profile"], {}, "", intake_ports=params["intake_ports"])
+            drain_leader(leader, stop.limit, check=module.check_mode)
+        elif params["state"] == "reopened" and not module.check_mode:
+            end_drain(job.unit)
+        elif params["state"] == "copied" and params["halted_block"]:
+            create.copy_halted(job, params["halted_block"], check=module.check_mode)
         elif params["state"] == "copied":
             if not params["stop"]:  # a caller that predates the state "estimated"
                 create.check_feasible(job, stop)

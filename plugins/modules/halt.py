@@ -22,13 +22,15 @@ options:
     description:
       - V(blocked) keeps the node from starting, also after a reboot. V(absent) ends that.
       - V(drained) closes the client ports for a minute, and waits for two blocks. If that fails, it only warns.
-      - V(stopped) stops the node.
-      - V(recorded) writes O(stopped) and O(height) to the record of the halt.
+      - V(stopped) stops the node. Run it on all members at once, so that they stop after the same block.
+      - V(recorded) adds O(stopped), O(height) and O(stored_heights) to the record of the halt.
+      - V(resuming) removes the members that are not in O(stopped) from it, and writes the present checksums.
+        V(forgotten) deletes it after the halt.
       - V(inspected) changes nothing.
       - V(upgraded) installs O(program). V(upgrade_kept) deletes the previous binary.
     type: str
     required: true
-    choices: [blocked, drained, stopped, recorded, inspected, upgraded, upgrade_kept, absent]
+    choices: [blocked, drained, stopped, recorded, inspected, upgraded, resuming, upgrade_kept, absent, forgotten]
   profile:
     description: The profile of this host, because that of the sequencer host may be unknown.
     type: dict
@@ -54,6 +56,11 @@ options:
   height:
     description: The highest block in their Raft logs.
     type: int
+  stored_heights:
+    description: The height of each one's block store.
+    type: dict
+    default: {}
+    version_added: 1.3.0
   program:
     description: Path of the new node binary, in a directory that only root can modify. The file is removed.
     type: path
@@ -76,6 +83,14 @@ height:
   description: The highest block in the member's Raft log, V(null) if that is unreadable.
   returned: if O(state=stopped)
   type: int
+halt:
+  description: The member's record of the halt.
+  returned: if O(state=blocked)
+  type: dict
+store:
+  description: The last block in the member's block store, and the checksums of the software that executed it.
+  returned: if O(state=stopped) or O(state=inspected)
+  type: dict
 checksums:
   description: SHA-256 of the node's binary, and of the execution client's binary and chain file.
   returned: if O(state=inspected)
@@ -90,17 +105,18 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._member.halt import read_halt
 from ..module_utils._member.member import Client, Member
 from ..module_utils._operations import halt
 from ..module_utils._operations.software import read_checksums
 from ..module_utils._system.errors import HaError
 
 _STEPS = {
-    "blocked": halt.block,
     "drained": halt.drain,
     "upgraded": halt.upgrade,
     "upgrade_kept": halt.keep_upgrade,
     "absent": halt.lift,
+    "forgotten": halt.forget,
 }
 
 
@@ -115,24 +131,39 @@ def _run_step(params: t.Mapping[str, t.Any], check: bool) -> dict[str, t.Any]:
         program_sha256=params["program_sha256"],
     )
     if params["state"] == "inspected":
-        return {"changed": False, "checksums": read_checksums(member), "is_running": halt.is_running(member)}
+        return {
+            "changed": False,
+            "checksums": read_checksums(member),
+            "is_running": halt.is_running(member),
+            "store": halt.read_store(member),
+        }
     if params["state"] == "stopped":
-        return {"changed": halt.stop(member, check), "height": halt.read_last_block(member)}
+        is_changed, store = halt.stop(member, check)
+        return {"changed": is_changed, "height": store["logged"], "store": store}
+    if params["state"] == "resuming":
+        return {"changed": halt.record_resume(member, params["stopped"], check)}
     if params["state"] == "recorded":
-        return {"changed": halt.record(member, params["stopped"], params["height"], check)}
+        return {"changed": halt.record(member, params["stopped"], params["height"], params["stored_heights"], check)}
+    if params["state"] == "blocked":
+        return {"changed": halt.block(member, check), "halt": read_halt(member.unit)}
     return {"changed": _STEPS[params["state"]](member, check)}
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": [*_STEPS, "inspected", "stopped", "recorded"]},
+            "state": {
+                "type": "str",
+                "required": True,
+                "choices": [*_STEPS, "blocked", "inspected", "stopped", "recorded", "resuming"],
+            },
             "profile": {"type": "dict", "required": True},
             "name": {"type": "str", "required": True},
             "client_unit": {"type": "str", "default": ""},
             "intake_ports": {"type": "list", "elements": "int", "default": []},
             "stopped": {"type": "list", "elements": "str", "default": []},
             "height": {"type": "int"},
+            "stored_heights": {"type": "dict", "default": {}},
             "program": {"type": "path"},
             "program_sha256": {"type": "str", "default": ""},
         },

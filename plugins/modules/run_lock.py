@@ -93,6 +93,11 @@ runs_controller:
   description: Whether this run's controller runs on this host, in which case a reboot would kill the run.
   returned: success
   type: bool
+is_busy:
+  description: Whether another run or a handover is the cause, and not a fault of this host such as a full disk.
+  returned: on such a failure
+  type: bool
+  version_added: 1.3.0
 """
 
 import contextlib
@@ -188,10 +193,11 @@ def main() -> None:
                 "dead, run again with -e evnode_take_over=true."
             ),
             holder=holder,
+            is_busy=True,
         )
     if conflict:
         release(path, this_run)
-        module.fail_json(msg=f"Nothing was changed by this run: {conflict}")
+        module.fail_json(msg=f"Nothing was changed by this run: {conflict}", is_busy=True)
     if lock.holder:
         module.warn("Took over the run lock from run {run} of {user} on {host}.".format(**lock.holder))
     module.exit_json(**result)

@@ -200,7 +200,7 @@ from ..module_utils._facts.client_path import list_installed
 from ..module_utils._facts.config import may_run_binary, try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
 from ..module_utils._facts.installed import read_installed_settings
-from ..module_utils._member.halt import read_halt
+from ..module_utils._member.halt import find_write_problem, read_halt
 from ..module_utils._member.maintenance import read_maintenance
 from ..module_utils._member.mode import list_member_units
 from ..module_utils._system.errors import HaError, python_problem
@@ -252,6 +252,7 @@ def main() -> None:
             config["installed"] = read_installed_settings(parameters["unit"])
             config["maintenance"] = read_maintenance(parameters["unit"])
             config["halt"] = read_halt(parameters["unit"])
+            config["write_problem"] = find_write_problem(parameters["unit"])
             config["member_units"] = list_member_units(config_dir)
         module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
     except HaError as exc:

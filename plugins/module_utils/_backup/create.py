@@ -28,7 +28,7 @@ from .._member.isolated_node import recorded_data_in_home
 from .._member.store import locate
 from .._node import version
 from .._store_copy import archive, checkpoint, estimate, transfer
-from .._system import disk
+from .._system import disk, systemd
 from .._system.as_account import as_account
 from .._system.files import FileError, fsync_dir, make_dirs, read_bytes, write_atomic
 from .._system.paths import RUNTIME_DIR, STATE_DIR
@@ -44,6 +44,7 @@ if t.TYPE_CHECKING:
 
     from .._member.member import Client
     from .._store_copy.archive import Directory
+    from .._types.backup import HaltedBlock
     from .._types.copy_stop import StopPolicy
 
 # The exit code of tar if files changed or vanished while it read them.
@@ -113,6 +114,8 @@ def copy_live(backup: Backup) -> None:
 def add_checkpoint(backup: Backup, stop: StopPolicy) -> float:
     """Stop the node, copy what has changed, and start it again. Return the seconds for which it was stopped."""
     stores, state_dir = backup.stores(), join(STATE_DIR, backup.unit)
+    if stop.run and stop.causes_downtime:
+        stop = stop._replace(begin_by=time.monotonic() + stop.limit)
     with _exclusive(backup):
         _require_own(backup)
         incomplete_copy.clean_up(state_dir, backup.unit)
@@ -129,6 +132,51 @@ def add_checkpoint(backup: Backup, stop: StopPolicy) -> float:
             incomplete_copy.clean_up(state_dir, backup.unit)
         write_atomic(join(backup.work_dir, "block.json"), json.dumps(block).encode(), mode=0o600)
     return seconds
+
+
+def copy_halted(backup: Backup, block: HaltedBlock, *, check: bool) -> None:
+    """Copy the data of a stopped node in one pass. The node is never started."""
+    _refuse_data_outside_the_store(backup)
+    size = sum(map(estimate.measure_size, backup.stores())) - (disk.allocated_bytes(backup.partial) or 0)
+    backup_files.require_space({backup.directory: size})
+    if check:
+        return
+    with contextlib.ExitStack() as stack:
+        stack.enter_context(_staying_stopped(f"{backup.unit}.service"))
+        if backup.client:
+            stack.enter_context(_client_paused(backup.client, int(2 * backup.timeout)))
+            stack.enter_context(_staying_stopped(backup.client.service))
+        copy_live(backup)
+    facts = {key: value for key, value in block.items() if key != "binary_sha256"}
+    facts["chain_id"] = backup.profile["chain_id"]
+    write_atomic(join(backup.work_dir, "block.json"), json.dumps(facts).encode(), mode=0o600)
+
+
+@contextlib.contextmanager
+def _staying_stopped(service: str) -> Iterator[None]:
+    properties = ["ActiveState", systemd.STARTED]
+    before = systemd.show(service, properties)
+    if before["ActiveState"] not in systemd.STOPPED_STATES:
+        raise BackupError(f"{service} has been started since this run began. Run again")
+    yield
+    if systemd.show(service, properties) != before:
+        raise BackupError(f"{service} was started during the copy, which may therefore be inconsistent. Run again")
+
+
+@contextlib.contextmanager
+def _client_paused(client: Client, limit_s: int) -> Iterator[None]:
+    """A client that the operator has stopped stays stopped."""
+    if pause.is_paused(client.unit):  # by a backup that was killed
+        pause.resume(client.unit)
+    if systemd.active_state(client.service) in systemd.STOPPED_STATES:
+        yield
+        return
+    try:
+        pause.pause(client.unit, limit_s)
+        yield
+    finally:
+        pause.resume(client.unit)
+    pause.start_client(client)
 
 
 def finish(backup: Backup, manifest: Mapping[str, t.Any], files: Mapping[str, bytes]) -> dict[str, t.Any]:

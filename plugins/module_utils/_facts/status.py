@@ -31,11 +31,11 @@ from .._node.flags import execution_url
 from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
-from .._system import journal
+from .._system import journal, lock
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._system.host_port import host_of, join_address
-from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.paths import CONFIG_DIR, STATE_DIR, lock_path
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
@@ -307,9 +307,11 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
         if query.protections:
             reading.read("missing_protections", lambda: protections.find_missing(unit, run=run))
         if query.details:
+            reading.read("stale_lock", lambda: lock.find_stale_run(lock_path(unit)))
             reading.read("services", lambda: read_service_versions(unit, run))
             reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
     if status["mode"] == Mode.FOLLOWER:
+        reading.read("halt", lambda: read_halt(unit))
         reading.read("is_rebuilding", lambda: _is_rebuilding(unit))
     # A node in a crash loop responds for a moment after each start.
     is_failing = is_silent or bool(status["crashes"])

@@ -44,6 +44,8 @@ class Drain(t.NamedTuple):
     client_url: str
     scrape_interval_s: float
     timeout_s: float
+    hold_s: int = 0
+    """For how much longer than a minute the ports may stay closed."""
 
 
 def plan_drain(profile: t.Mapping[str, t.Any], intake_ports: t.Sequence[int], *, stops_client: bool = True) -> Drain:
@@ -173,10 +175,10 @@ def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run
     """Close the client ports for a minute, and wait until all accepted transactions are in a block."""
     timer, reopen = _reopen_timer(drain.unit), ["/bin/sh", "-c", reopen_script(drain.unit)]
     try:
-        systemd.run_after(timer, _REOPEN_TIMEOUT_S, reopen, run=run)
+        systemd.run_after(timer, _REOPEN_TIMEOUT_S + drain.hold_s, reopen, run=run)
     except systemd.UnitError:
         end_drain(drain.unit, run)  # a run that was killed less than a minute ago has left its timer
-        systemd.run_after(timer, _REOPEN_TIMEOUT_S, reopen, run=run)
+        systemd.run_after(timer, _REOPEN_TIMEOUT_S + drain.hold_s, reopen, run=run)
     close_client_ports(drain.unit, drain.ports, drain.client_url, run, clock)
     _wait_for_inclusion(drain, node or NodeClient(drain.rpc_address), clock)
 

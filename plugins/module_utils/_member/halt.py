@@ -8,11 +8,12 @@ from __future__ import annotations
 
 import json
 import os
+import typing as t
 
 from .._system import files
 from .._system.paths import STATE_DIR, UNITS
 from .._system.trusted_path import TrustedPath, join, parent
-from .._types.status import Halt
+from .._types.status import Halt, StoredBlock
 
 
 def drop_in_path(unit: str) -> TrustedPath:
@@ -28,12 +29,73 @@ def is_halted(unit: str) -> bool:
 
 
 def read_halt(unit: str) -> Halt | None:
-    if not is_halted(unit):
-        return None
+    return read_record(unit) if is_halted(unit) else None
+
+
+def read_record(unit: str) -> Halt:
+    """The record outlasts the halt until the chain has a new block, for a second halt after a failed resume."""
     record = json.loads(files.read_bytes(record_path(unit)) or b"{}")
-    return Halt(checksums=record.get("checksums", {}), stopped=record.get("stopped", []), height=record.get("height"))
+    return Halt(
+        checksums=record.get("checksums", {}),
+        stopped=record.get("stopped", []),
+        height=record.get("height"),
+        stored_heights=record.get("stored_heights"),
+        store=record.get("store"),
+    )
 
 
 def write_halt(unit: str, halt: Halt) -> None:
     files.make_dirs(parent(record_path(unit)), mode=0o700)
     files.write_atomic(record_path(unit), json.dumps(halt).encode(), mode=0o600)
+
+
+def find_write_problem(unit: str) -> str | None:
+    """Return why this host could not record a halt, or its end."""
+    for directory in filter(os.path.isdir, (parent(record_path(unit)), parent(drop_in_path(unit)))):
+        if not os.access(directory, os.W_OK):
+            return f"{directory} is read-only"
+        space = os.statvfs(directory)
+        if space.f_blocks and not space.f_bfree:
+            return f"the disk with {directory} is full"
+    return None
+
+
+def begin_record(earlier: Halt, store: StoredBlock, checksums: t.Mapping[str, str | None]) -> Halt:
+    """Return the record of a new halt, which continues the earlier one if the chain has had no block since.
+
+    Otherwise, a member that the earlier one lists as stopped may have been replaced.
+    """
+    height = store["height"] or store["logged"]
+    if height and height <= (earlier["height"] or 0):
+        return {**earlier, "checksums": checksums}
+    return Halt(checksums=checksums, stopped=[], height=None, stored_heights={}, store=earlier["store"])
+
+
+def extend_record(
+    record: Halt, stopped: t.Collection[str], height: int | None, stored_heights: t.Mapping[str, int]
+) -> Halt:
+    """Return the record after a halt. It only adds, because a repeated halt may reach fewer members than the first."""
+    return {
+        **record,
+        "stopped": sorted({*record["stopped"], *stopped}),
+        "height": max(filter(None, (record["height"], height)), default=None),
+        "stored_heights": {**(record["stored_heights"] or {}), **stored_heights},
+    }
+
+
+def release_record(record: Halt, untouched: t.Collection[str]) -> Halt:
+    """Return the record for a resume, after which only the ``untouched`` members can still be stopped."""
+    return {**record, "stopped": [name for name in record["stopped"] if name in untouched]}
+
+
+def merge_stores(recorded: StoredBlock | None, found: StoredBlock) -> StoredBlock:
+    """Return what is known of a store. The record knows more than a stopped node, unless that has run since."""
+    if not recorded:
+        return found
+    if found["height"] and found["height"] == recorded["height"]:
+        return {**recorded, "logged": found["logged"]}
+    if (found["logged"] or 0) > (recorded["logged"] or 0):
+        return found
+    if (found["height"] or 0) > (recorded["height"] or recorded["logged"] or 0):
+        return found
+    return {**recorded, "height": recorded["height"] or found["height"]}

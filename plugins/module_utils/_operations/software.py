@@ -16,18 +16,19 @@ from .._system import systemd
 from .._system.as_account import Account, with_account
 from .._system.errors import HaError
 from .._system.files import sha256_file
-from .._system.procfs import is_replaced
+from .._system.procfs import PROC, is_replaced
 from .._system.service_account import service_account
-from .._system.trusted_path import TrustedPath
+from .._system.trusted_path import TrustedPath, join
 from .._types.status import CHAIN_FILE, CLIENT_BINARY, NODE_BINARY
 
 
-def read_checksums(member: Member) -> dict[str, str | None]:
+def read_checksums(member: Member, *, of_processes: bool = False) -> dict[str, str | None]:
     """A checksum is None if the file is missing, or if a process still runs with its previous content.
 
+    ``of_processes`` returns the checksum of a replaced binary that is still running instead.
     An execution client whose unit is unknown is left out.
     """
-    node = _hash_binary(member.profile["binary"], service_account(member.profile), member.service)
+    node = _hash_binary(member.profile["binary"], service_account(member.profile), member.service, of_processes)
     if not member.profile.get("execution"):
         return {NODE_BINARY: node}
     try:
@@ -35,7 +36,7 @@ def read_checksums(member: Member) -> dict[str, str | None]:
     except HaError:
         return {NODE_BINARY: node}
     service = f"{client.unit}.service"
-    checksums = {NODE_BINARY: node, CLIENT_BINARY: _hash_binary(client.binary, client.account, service)}
+    checksums = {NODE_BINARY: node, CLIENT_BINARY: _hash_binary(client.binary, client.account, service, of_processes)}
     chain = os.path.join(client.working_directory, client.flags.get("chain", ""))
     # A light file differs from the full one that the other members have.
     if LIGHT_CHAIN not in chain and os.path.isfile(chain):
@@ -44,8 +45,11 @@ def read_checksums(member: Member) -> dict[str, str | None]:
     return checksums
 
 
-def _hash_binary(path: str, account: Account, service: str) -> str | None:
-    return None if is_replaced(systemd.read_main_pid(service)) else with_account(account, path, _hash)
+def _hash_binary(path: str, account: Account, service: str, of_process: bool) -> str | None:
+    pid = systemd.read_main_pid(service)
+    if not is_replaced(pid):
+        return with_account(account, path, _hash)
+    return _hash(join(PROC, str(pid), "exe")) if of_process else None
 
 
 def _hash(path: TrustedPath) -> str | None:

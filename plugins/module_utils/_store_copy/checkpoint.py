@@ -173,6 +173,11 @@ def make(
     _require_lock(unit, stop)
     since = _copy_ahead(stores, since, stop)
     _require_lock(unit, stop)
+    if stop.begin_by is not None and time.monotonic() > stop.begin_by:
+        raise StoreError(
+            f"Copying the changed files took more than {stop.limit} s, after which the leader accepts transactions "
+            "again. The node was not stopped. Raise evnode_copy_accept_downtime, and run again."
+        )
     with contextlib.ExitStack() as monitoring:
         if on_stall and stop.run and not stop.causes_downtime:
             monitoring.enter_context(_require_quorum(unit, stop).watching(on_stall))

@@ -59,8 +59,11 @@ def check_source(stores: Sequence[Directory], stop: StopPolicy) -> list[Estimate
 
 def check_target(client: Directory, size: int) -> None:
     """Raise StoreError unless ``size`` bytes fit in place of an execution client's present data."""
-    present = as_account(client.account, lambda: _total_bytes(client), limit=_TIMEOUT_S)
-    _require_space({client.path: size - present})
+    _require_space({client.path: size - measure_size(client)})
+
+
+def measure_size(store: Directory) -> int:
+    return as_account(store.account, lambda: _total_bytes(store), limit=_TIMEOUT_S)
 
 
 def describe(estimates: Sequence[Estimate], stop: StopPolicy) -> str:

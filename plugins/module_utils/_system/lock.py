@@ -113,6 +113,12 @@ def end_backup(path: TrustedPath, run: str) -> None:
         remove_files([record])
 
 
+def find_stale_run(path: TrustedPath, proc: TrustedPath = PROC) -> str | None:
+    """Return the run that holds the lock although its controller is no longer connected."""
+    holder = read(path)
+    return None if _is_holder_active(holder, proc) else str(holder.get("run"))
+
+
 def _read_holder(path: TrustedPath, proc: TrustedPath) -> dict[str, t.Any]:
     """Return the lock's record, unless it is that of a self-repair whose process has died."""
     holder = read(path)

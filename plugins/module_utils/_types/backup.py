@@ -18,7 +18,8 @@ class Manifest(t.TypedDict, total=False):
     created: str
     chain_id: str
     height: int
-    hash: str
+    hash: str | None
+    halt_height: int | None
     next_proposer: str | None
     version: str | None
     member: str
@@ -30,6 +31,19 @@ class Manifest(t.TypedDict, total=False):
     contains_secrets: bool
     required_secrets: list[str]
     file_count: int
+
+
+class HaltedBlock(t.TypedDict):
+    """The last block in a halted member's store, and the binary that executed it. An unknown ``height`` is 0.
+
+    ``halt_height``: the last block of the whole chain.
+    """
+
+    height: int
+    hash: str | None
+    next_proposer: str | None
+    halt_height: int | None
+    binary_sha256: str | None
 
 
 class DaScan(t.TypedDict):

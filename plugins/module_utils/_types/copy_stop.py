@@ -26,6 +26,8 @@ class StopPolicy(t.NamedTuple):
     block_interval_s: float = 1.0
     run: str | None = None
     """For a cluster member, the run that has to hold the run lock when the stop begins."""
+    begin_by: float | None = None
+    """The latest time for the stop on this host's monotonic clock, if it relies on the drain of another member."""
 
     def allows(self, copy_s: float) -> bool:
         """Half of the limit is kept for the shutdown of node and client, and for a disk that has become slower."""

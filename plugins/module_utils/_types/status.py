@@ -69,16 +69,34 @@ class Maintenance(t.TypedDict):
     members: t.Sequence[str]
 
 
+class StoredBlock(t.TypedDict):
+    """The last block in a stopped member's store. A value is None if it is unknown.
+
+    ``logged``: the highest block in its Raft log. ``software``: the checksums of the files that executed the block.
+    ``hash``, ``next_proposer`` and ``submitted`` (to the DA layer) are known only if the node responded to the halt.
+    """
+
+    height: int | None
+    logged: int | None
+    software: t.Mapping[str, str | None]
+    hash: str | None
+    next_proposer: str | None
+    submitted: int | None
+
+
 class Halt(t.TypedDict):
     """A member's record of a halt of the chain.
 
-    ``checksums``: of the software that it ran before. ``stopped``: the members that are known to stay stopped.
-    ``height``: the highest block in their Raft logs, None if that is unknown.
+    ``checksums``: of the software that it was last allowed to run. ``stopped``: the members that are known to stay
+    stopped. ``height``: the highest block in their Raft logs, None if that is unknown. ``stored_heights``: those of
+    their block stores, None in a record of version 1.2.0. ``store``: this member's own.
     """
 
     checksums: t.Mapping[str, str | None]
     stopped: t.Sequence[str]
     height: int | None
+    stored_heights: t.Mapping[str, int] | None
+    store: StoredBlock | None
 
 
 class LeaderEvent(t.TypedDict):
@@ -144,6 +162,7 @@ class Status(_StatusRequired, total=False):
     listening_ports: t.Sequence[int]
     maintenance: Maintenance
     halt: Halt | None
+    stale_lock: str | None
     last_error: str | None
     is_replaying: bool
     is_rebuilding: bool

@@ -16,7 +16,7 @@ from .._discovery.chain import describe_chain
 from .._health.da_request_size import report_request_size
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
-from .._operations.backup import backup_member
+from .._operations.backup import backup_halted_member, backup_member, check_backup_restart
 from .._operations.drill import check_da_before_drill, measure_drill, require_clients_routed, require_da_published
 from .._operations.gates import (
     check_leadership_transfer,
@@ -25,13 +25,14 @@ from .._operations.gates import (
     require_peers_in_sync,
     require_spare_member,
 )
-from .._operations.halt import check_halt, check_resume, record_halt
+from .._operations.halt import check_halt, record_halt
 from .._operations.handover import cutover_outcome, rollback_outcome
 from .._operations.inspection import evaluate_inspection
 from .._operations.outage import recover_from_outage
 from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
 from .._operations.restart import require_da_access, restart_order, restart_report, restart_scope
+from .._operations.resume import check_resume
 from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_warnings
 from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
@@ -58,7 +59,9 @@ class Decision(t.NamedTuple):
 
 _IN_SYNC = (Result.DISCOVERY_CHAIN, Result.VERIFICATION_REFERENCE, Result.VERIFICATION_CURRENT)
 _DECLARED = (
+    Decision(backup_halted_member, [Result.DISCOVERY_CHAIN, Result.BACKUP_INSPECTED]),
     Decision(backup_member, _IN_SYNC),
+    Decision(check_backup_restart, [*_IN_SYNC, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]),
     Decision(check_config, [Result.DISCOVERY_CHAIN]),
     Decision(check_da_before_drill, [Result.DISCOVERY_CHAIN, Result.DRILL_DA_STATUS]),
     Decision(check_halt, [Result.DISCOVERY_CHAIN]),
@@ -82,7 +85,7 @@ _DECLARED = (
     Decision(preflight, [Result.DISCOVERY_CHAIN, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT]),
     Decision(raft_ports, [Result.RAFT_PORTS_READ]),
     Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS]),
-    Decision(record_halt, [Result.MAINTENANCE_STOPPED]),
+    Decision(record_halt, [Result.MAINTENANCE_BLOCKED, Result.MAINTENANCE_STOPPED]),
     Decision(
         recover_from_outage, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]
     ),

@@ -150,7 +150,8 @@ def member_options(run: Run, cluster: Cluster | None = None) -> dict[str, t.Any]
     # They are read from the running process, and the sequencer's may have been stopped.
     ports = {"client_ports": own["client_ports"]} if own.get("client_ports") else {}
     return {
-        "profile": {**chain["sequencer"], **ports, **member_settings(run)},
+        # A halt can end without the sequencer's host.
+        "profile": {**(chain["sequencer"] or own), **ports, **member_settings(run)},
         "cluster": cluster or chain["cluster"],
         "name": run.host,
         "run": chain["run"],

@@ -21,6 +21,7 @@ from .._plan.copy_stop import plan_seed_stop
 from .._preflight import probed_ports
 from .._run.actions import ACTIONS
 from .._run.chain import MemberFacts
+from .._run.halt import is_chain_halted
 from .._run.maintenance import in_maintenance
 from .._run.registered import Result
 from .._run.run import Run
@@ -98,6 +99,7 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
         **{tag: typed_command(tag) for tag in ("preflight", "rollback", "status")},
     },
     "block_timeout_s": block_timeout_s,
+    "is_halted": is_chain_halted,
     "in_maintenance": in_maintenance,
     "rollout_error": rollout_error,
     "binary_test_host": binary_test_host,

@@ -33,20 +33,21 @@ def tolerated_members(
     Raises HaError if restarting one more member would leave no quorum.
     """
     size = _cluster_size(hosts)
-    tolerant = select_actions(stages, lambda action: action.unreachable is Absence.IF_SPARE)
+    tolerant = select_actions(stages, lambda action: action.unreachable in (Absence.IF_SPARE, Absence.DOWN))
     if not unread or not size or not stages or stages != tolerant:
         return []
     reasons = "; ".join(f"{name}: {reason.rstrip('.')}" for name, reason in unread.items())
-    if size - len(unread) <= quorum(size):
+    needs_spare = select_actions(stages, lambda action: action.unreachable is Absence.IF_SPARE)
+    if needs_spare and size - len(unread) <= quorum(size):
         raise HaError(
             f"Some members could not be queried: {reasons}. {describe_quorum(size, size - len(unread))} Nothing was "
             f"changed. Bring back {', '.join(unread)} and run the same command again. {REPLACE_HINT}"
         )
     if run.sequencer in unread:
         raise HaError(
-            f"Some members could not be queried: {reasons}. The cluster has enough other members, but this run reads "
+            f"Some members could not be queried: {reasons}. This run reads "
             f"the node's settings from the host in evnode_sequencer. Move {run.sequencer} to evnode_joiners and "
-            "a running member to evnode_sequencer, then run the same command again. Nothing was changed."
+            "a reachable member to evnode_sequencer, then run the same command again. Nothing was changed."
         )
     return list(unread)
 
@@ -126,10 +127,11 @@ def check_maintenance(run: Run, stages: AbstractSet[str], chain: ChainFacts) -> 
         return
     chain["starting"] = [name for name in chain["starting"] if name not in names]
     chain["outage"] = chain["outage"] or bool(chain["starting"]) or chain["lacks_quorum"]
-    if stages == select_actions(stages, lambda action: action.in_maintenance is Absence.IF_SPARE):
+    if stages == select_actions(stages, lambda action: action.in_maintenance in (Absence.IF_SPARE, Absence.DOWN)):
         chain["down"] = sorted({*chain["down"], *names})
         size, available = len(run.names), len(run.names) - len(chain["down"])
-        if available <= quorum(size):
+        needs_spare = select_actions(stages, lambda action: action.in_maintenance is Absence.IF_SPARE)
+        if needs_spare and available <= quorum(size):
             raise refusal(run, describe_quorum(size, available))
     is_rollback = "rollback" in stages and not run.settings.get("evnode_rollback_trust")
     is_rebuilt = "rebuild" in stages and run.settings.get("evnode_rebuild") in names

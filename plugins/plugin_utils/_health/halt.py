@@ -25,7 +25,10 @@ def find_halt(statuses: Mapping[str, Status], members: Sequence[str]) -> Finding
     recorded = {name for halt in halts.values() for name in halt["stopped"]}
     stopped = {name for name in halts if not statuses[name]["unit_active"]}
     if len(stopped) < quorum(len(members)):
-        message = f"A halt of the chain is unfinished, or has ended without {', '.join(halts)}, which cannot start."
+        message = (
+            f"A halt of the chain is unfinished, or has ended without {', '.join(halts)}, which cannot start after a "
+            "stop or a reboot."
+        )
         remedy = f"To end it, run {resume_command} (or, to stop all members, {halt_command})"
         return Finding(PARTLY_HALTED, DEGRADED, ALL, message, remedy, command="resume")
     height = max(filter(None, (halt["height"] for halt in halts.values())), default=None)

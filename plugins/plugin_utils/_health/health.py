@@ -101,12 +101,38 @@ def short_retention(_run: Run, statuses: Mapping[str, Status], _producer: str | 
             return
 
 
+def differing_binaries(_run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    """Only a note, because an operator may upgrade one member first."""
+    checksums = {
+        name: checksum
+        for name, profile in profiles_of(statuses).items()
+        if statuses[name]["mode"] == Mode.RAFT and (checksum := profile["binary_sha256"])
+    }
+    if len(set(checksums.values())) > 1:
+        listed = ", ".join(f"{name} has {checksum[:12]}" for name, checksum in checksums.items())
+        message = f"The node binary differs between the members (SHA-256: {listed}), and any of them can lead."
+        remedy = f"To install the same one on all, run {typed_command('restart', evnode_program='FILE')}"
+        yield Finding("binary-differs", NOTICE, ALL, message, remedy, command="restart")
+
+
+def stale_locks(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    runs = {name: holder for name, status in statuses.items() if (holder := status.get("stale_lock"))}
+    if runs and run.settings.get("evnode_self_repair"):
+        message = (
+            f"Self-repair is suspended on {', '.join(runs)}: run {max(runs.values())} holds the run lock, and its "
+            "controller is not connected."
+        )
+        yield Finding("stale-run-lock", NOTICE, ALL, message, "If that run was interrupted, run its playbook again.")
+
+
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     backup_jobs,
     unknown_settings,
     low_disks,
     short_retention,
+    differing_binaries,
+    stale_locks,
     protection_reasons,
     health_reasons,
     config_reasons,

@@ -145,8 +145,10 @@ def _is_read_only(run: Run) -> bool:
 
 def _failure(run: Run, state: Health) -> str:
     is_status = "status" in run.tags.selected
+    is_halted = [entry["id"] for entry in state["reasons"] if entry["severity"] == DOWN] == [HALTED]
+    if "backup" in run.tags.selected and is_halted:
+        return ""
     if "halt" in run.tags.selected and not _is_read_only(run):
-        is_halted = [entry["id"] for entry in state["reasons"] if entry["severity"] == DOWN] == [HALTED]
         return "" if is_halted and not state["producer"] else f"The chain is not halted. {state['summary']}"
     # A plan or a dry run may precede the run that ends an outage, and must not block it in a workflow.
     if state["state"] == DOWN and (is_status or _has_split_brain(state) or not _is_read_only(run)):

@@ -2,26 +2,22 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Decide whether the whole chain can be halted, and whether it may resume."""
+"""Decide whether the whole chain can be halted, and what the halt has achieved."""
 
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 
-from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
-from ...module_utils._types.status import CHAIN_FILE, CLIENT_BINARY, NODE_BINARY
 from .._findings.typed_command import typed_command
-from .._health.health import raft_members
-from .._run.halt import confirmed_command, find_chain_id, read_halts
+from .._run.halt import require_confirmation
 from .._run.registered import Result
+from .._run.results import reason_of
 from .._run.run import Run
 from .._run.vault import Verbatim
-
-Checksums = Mapping[str, "str | None"]
-_FILES = {NODE_BINARY: "node binary", CLIENT_BINARY: "execution client binary", CHAIN_FILE: "chain file"}
+from .halt_survey import Survey, read_survey
 
 
 class HaltScope(t.TypedDict):
@@ -29,128 +25,78 @@ class HaltScope(t.TypedDict):
 
 
 class HaltRecord(t.TypedDict):
-    stopped: t.Sequence[str]
+    stopped: Verbatim[t.Sequence[str]]
     height: int | None
-
-
-class ResumePlan(HaltRecord):
-    """The record without the members that are about to resume, and those that get the new binary."""
-
-    upgrade: t.Sequence[str]
+    stored_heights: Verbatim[t.Mapping[str, int]]
+    lines: t.Sequence[str]
 
 
 def check_halt(run: Run) -> Verbatim[HaltScope]:
-    """Return the members to stop. Raises HaError if the others could keep producing blocks."""
-    _require_confirmation(run, "halt", "A halt stops block production on all members, until you resume it.")
-    members, reached = _list_members(run), _list_reached(run)
-    missed = [name for name in members if name not in reached]
-    if len(missed) >= quorum(len(members)):
+    require_confirmation(run, "halt", "A halt stops block production on all members, until you resume it.")
+    members = choose_members_to_stop(read_survey(run, Result.MAINTENANCE_STOPPED))
+    # A host that has missed a change of members still runs a node of the previous cluster.
+    former = [name for name, profile in run.profiles.items() if profile["mode"] in (Mode.RAFT, Mode.LOST)]
+    return {"members": list(dict.fromkeys([*members, *former]))}
+
+
+def choose_members_to_stop(survey: Survey) -> list[str]:
+    """Raises HaError if the other members could keep producing blocks."""
+    missed = [name for name, condition in survey.members.items() if not condition.has_node]
+    if len(missed) >= survey.quorum:
         raise HaError(
             f"The chain cannot be halted: {', '.join(missed)} could not be queried as members, and may keep producing "
-            f"blocks, because {quorum(len(members))} of {len(members)} are a quorum. Make them reachable, or turn "
-            f"their hosts off. Nothing was changed. For details, run {typed_command('status')}"
+            f"blocks, because {survey.quorum} of {len(survey.members)} are a quorum. Make them reachable, and run "
+            "again. In an emergency, turn their hosts off instead. That stops block production, but is no halt: it "
+            f"continues when they boot. Nothing was changed. For details, run {typed_command('status')}"
         )
-    return {"members": reached}
+    return [name for name in survey.members if name not in missed]
 
 
-def record_halt(run: Run) -> Verbatim[HaltRecord]:
-    reached, heights = _list_reached(run), run.results.parts(Result.MAINTENANCE_STOPPED, "height")
-    stopped = {*reached, *_list_known_stopped(run)}
-    known = list(filter(None, map(heights.get, reached)))
-    # Any quorum has every committed block.
-    height = max(known) if len(known) >= quorum(len(_list_members(run))) else None
-    return {"stopped": sorted(stopped), "height": height}
+def record_halt(run: Run) -> HaltRecord:
+    survey, failures = read_survey(run, Result.MAINTENANCE_STOPPED), {}
+    for name in choose_members_to_stop(survey):
+        for step in (Result.MAINTENANCE_BLOCKED, Result.MAINTENANCE_STOPPED):
+            if reason := reason_of(run.results.get(step, name)):
+                failures[name] = reason
+    # These include what the members have kept from before a failed resume.
+    halts = {name: halt for name, halt in run.results.parts(Result.MAINTENANCE_BLOCKED, "halt").items() if halt}
+    return build_record(survey._replace(halts=halts), failures)
 
 
-def check_resume(run: Run) -> Verbatim[ResumePlan]:
-    """Raises HaError if members could produce blocks by different rules."""
-    _require_confirmation(run, "resume", "This run ends the halt of the chain.")
-    halts, reached = read_halts(run), _list_reached(run)
-    unseen = _list_unseen(run)
-    if run.chain["state"] != "single" and len(unseen) >= quorum(len(_list_members(run))):
-        raise _unseen_error(unseen, "Too few members could be queried to compare their binaries.")
-    readings = {name: run.results.get(Result.MAINTENANCE_SOFTWARE, name) or {} for name in reached}
-    checksums: dict[str, Checksums] = {name: reading["checksums"] for name, reading in readings.items()}
-    wanted = run.values.get("program_sha256")
-    upgrade = [name for name in reached if wanted and checksums[name][NODE_BINARY] != wanted]
-    if running := [name for name in upgrade if name not in halts or readings[name]["is_running"]]:
-        raise HaError(
-            f"The new binary cannot be installed on {', '.join(running)}, which the halt has not stopped. Nothing was "
-            f"changed. First run {confirmed_command('halt', run.profiles)}"
-        )
-    checksums.update({name: {**checksums[name], NODE_BINARY: wanted} for name in upgrade})
-    changed = {
-        file
-        for name in halts.keys() & checksums.keys()
-        for file, checksum in checksums[name].items()
-        if checksum is None or checksum != halts[name]["checksums"].get(file)
+def build_record(survey: Survey, failures: Mapping[str, str]) -> HaltRecord:
+    """``failures``: why a member could not be stopped, or kept from starting."""
+    stopped = {*survey.stores, *survey.list_known_stopped()} - failures.keys()
+    logged = [store["logged"] for store in survey.stores.values() if store["logged"]]
+    return {
+        "stopped": sorted(stopped),
+        # Any quorum has every committed block.
+        "height": max(logged) if len(logged) >= survey.quorum else None,
+        "stored_heights": survey.estimate_heights(),
+        "lines": [*_describe_failures(survey, failures), *_describe_blocks(survey)],
     }
-    # Clients that the operator has installed may always have differed. But a member that the others have resumed
-    # without cannot tell what has changed.
-    is_late = 0 < len(halts) < quorum(len(_list_members(run)))
-    for file in _FILES:
-        if file == NODE_BINARY or file in changed or is_late:
-            _require_same(file, checksums)
-    stopped = _list_known_stopped(run)
-    if changed and not is_late and (missed := [name for name in unseen if name not in stopped]):
-        files = " and ".join(_FILES[file] for file in sorted(changed))
-        raise _unseen_error(missed, f"{', '.join(missed)} missed the halt, and could lead with the previous {files}.")
-    height = max(filter(None, (halt["height"] for halt in halts.values())), default=None)
-    return {"upgrade": upgrade, "stopped": sorted(set(stopped) - set(reached)), "height": height}
 
 
-def _require_confirmation(run: Run, action: str, consequence: str) -> None:
-    given, chain_id = run.settings.get("evnode_halt"), find_chain_id(run.profiles)
-    if given != chain_id:
-        reason = f"evnode_halt is {given}, but the chain of this inventory is {chain_id}." if given else consequence
-        raise HaError(f"{reason} Nothing was changed. To confirm, run {confirmed_command(action, run.profiles)}")
-
-
-def _list_members(run: Run) -> list[str]:
-    return raft_members(run, run.profiles) or run.names
-
-
-def _list_reached(run: Run) -> list[str]:
-    return [name for name, profile in run.profiles.items() if profile["mode"] in (Mode.RAFT, Mode.LOST)]
-
-
-def _list_unseen(run: Run) -> list[str]:
-    """Return the members that were not read, and may still exist."""
-    unread = [name for name in _list_members(run) if name not in run.profiles]
-    destroyed = run.settings.get("evnode_resume_destroyed")
-    if wrong := [name for name in destroyed if name not in unread]:
-        raise HaError(
-            f"evnode_resume_destroyed names {wrong[0]}, which responds or is not a member. Correct the name, or omit "
-            "it if the host is back. Nothing was changed."
+def _describe_failures(survey: Survey, failures: Mapping[str, str]) -> Iterator[str]:
+    for name, reason in failures.items():
+        node = "is stopped, but starts again at a reboot" if name in survey.stores else "may still be running"
+        yield (
+            f"WARNING: {name} missed the halt: {survey.members[name].detail or reason.rstrip('.')}. Its node {node}. "
+            f"Before an upgrade, repair that host and run {survey.command('halt')}"
         )
-    return [name for name in unread if name not in destroyed]
 
 
-def _list_known_stopped(run: Run) -> Collection[str]:
-    """The records of a minority may be those of a halt that has ended without them."""
-    records = [set(halt["stopped"]) for halt in read_halts(run).values() if halt["stopped"]]
-    return set.intersection(*records) if len(records) >= quorum(len(_list_members(run))) else ()
-
-
-def _unseen_error(names: Sequence[str], reason: str) -> HaError:
-    return HaError(
-        f"{reason} Nothing was changed. Bring {', '.join(names)} back, and run the same command again. Only for a host "
-        f"that is wiped or destroyed, add -e evnode_resume_destroyed={','.join(names)}"
-    )
-
-
-def _require_same(file: str, checksums: Mapping[str, Checksums]) -> None:
-    found = {name: files[file] for name, files in checksums.items() if file in files}
-    if outdated := [name for name, checksum in found.items() if checksum is None]:
-        remedy = "halt the chain again" if file == NODE_BINARY else "restart the execution client there"
-        raise HaError(
-            f"On {', '.join(outdated)}, the {_FILES[file]} is missing, or a process still runs with the previous one. "
-            f"Check the file, {remedy}, and run the same command again. Nothing was changed."
+def _describe_blocks(survey: Survey) -> Iterator[str]:
+    last = survey.find_last_block()
+    if behind := survey.find_behind():
+        yield (
+            f"WARNING: The block stores differ: {survey.describe_behind(behind)}. The chain can resume with the same "
+            "software. Before you change it or migrate data, see docs/operate/halt.md#block-stores-that-differ"
         )
-    if len(set(found.values())) > 1:
-        listed = ", ".join(f"{name} has {str(checksum)[:12]}" for name, checksum in found.items())
-        option = ", or pass it with -e evnode_program=FILE" if file == NODE_BINARY else ""
-        raise HaError(
-            f"The {_FILES[file]} differs between the members (SHA-256: {listed}). Install the same file on all of "
-            f"them{option}, and run again. Nothing was changed."
-        )
+    submitted = [store["submitted"] for store in survey.stores.values() if store["submitted"] is not None]
+    backup = f"To save them, run {typed_command('backup')}"
+    if not submitted or last is None:
+        yield f"No node reported its DA heights, so the last blocks may be unpublished. {backup}"
+    elif max(submitted) < last:
+        yield f"Unpublished blocks: {max(submitted) + 1} to {last}. They reach the DA layer after the resume. {backup}"
+    else:
+        yield f"All blocks up to {last} are published to the DA layer."

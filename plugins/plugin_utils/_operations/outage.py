@@ -133,8 +133,8 @@ def _join_reasons(refused: Mapping[str, str]) -> str:
     return "; ".join(f"{name} {why}" for name, why in refused.items())
 
 
-def recover_from_outage(run: Run) -> OutageRecovery:
-    """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
+def read_reports(run: Run) -> tuple[list[Report], list[str]]:
+    """Return the report of each reachable host, and the names of all members."""
     profiles = run.profiles
     newest = max((int(profile["cluster"]) for profile in profiles.values()), default=0)
     membership: Mapping[str, str] = next(
@@ -161,8 +161,12 @@ def recover_from_outage(run: Run) -> OutageRecovery:
         if report and recorded[name]
     ]
     # Every member had lost its configuration, and has one again that was built from the inventory.
-    members = [names.get(node_id, node_id) for node_id in membership] or run.names
-    decision = choose_members_to_start(reports, members)
+    return reports, [names.get(node_id, node_id) for node_id in membership] or run.names
+
+
+def recover_from_outage(run: Run) -> OutageRecovery:
+    """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
+    decision = choose_members_to_start(*read_reports(run))
     reason = "another host is unreachable" if run.chain["unread"] else "too few members were running for a quorum"
     because = "" if "resume" in run.tags.selected else f", because {reason}"
     sentences = [f"Started {', '.join(decision.start)}{because}."] if decision.start else []

@@ -14,6 +14,7 @@ from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
 from .._findings.typed_command import typed_command
 from .._plan.copy_stop import plan_member_stop
+from .._run.member_states import MemberState, classify_members
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import height_of
@@ -55,6 +56,7 @@ def rebuild(run: Run) -> RebuildPlan:
             f"Cannot rebuild {member}, because it is the leader. Nothing was changed. Transfer leadership first, with "
             f"{typed_command('lead', evnode_leader=in_sync[0])}"
         )
+    _check_member(run, member, in_sync)
     _check_copy(run, member, in_sync)
     status = run.results.statuses(Result.VERIFICATION_CURRENT)[leader]
     steps = list(_steps(run, member, is_quorum_kept=len(in_sync) > quorum))
@@ -80,6 +82,23 @@ def _refuse_during_fork(run: Run, member: str) -> None:
         raise HaError(
             f"Cannot rebuild {member} during an unresolved fork or split brain, because its blocks may be the "
             f"canonical ones: {errors[0].rstrip('.')}. Nothing was changed. See docs/troubleshoot/fork.md#fork"
+        )
+
+
+def _check_member(run: Run, member: str, in_sync: list[str]) -> None:
+    stopped = [member, run.chain["seed_from"]] if run.chain["seed"] == "copy" else [member]
+    for name, condition in classify_members(run, stopped).items():
+        if condition.state is MemberState.UNWRITABLE:
+            raise HaError(
+                f"Cannot rebuild {member}: {name} {condition}. Repair that, and run again. Nothing was changed."
+            )
+    checksums = {name: str(profile["binary_sha256"])[:12] for name, profile in run.profiles.items()}
+    if checksums.get(member) not in map(checksums.get, in_sync):
+        source, path = in_sync[0], run.profiles[member]["binary"]
+        raise HaError(
+            f"Cannot rebuild {member}: no member in sync has its node binary (SHA-256: {checksums[member]}, but "
+            f"{source} has {checksums[source]}), so it could lead by other rules. Copy {path} from "
+            f"{source} to {member}, and run again. Nothing was changed."
         )
 
 

@@ -80,7 +80,7 @@ def describe_sync(run: Run, sync: Sync) -> list[str]:
     ]
 
 
-def require_confirmation(run: Run, sync: Sync, signer_address: str | None) -> None:
+def require_confirmation(run: Run, sync: Sync, signer_address: str | None, halt_height: int = 0) -> None:
     """Raise BackupError unless block production may start at this height."""
     height, accepted = sync["height"], run.settings.get("evnode_restore_accept_fork")
     waiting = f"{run.sequencer} keeps running as a full node, and produces no blocks."
@@ -101,6 +101,11 @@ def require_confirmation(run: Run, sync: Sync, signer_address: str | None) -> No
         risks["full_nodes"] = (
             "No full node confirmed the height, and full nodes can have blocks that were never published. Set "
             "evnode_restore_full_nodes to their RPC addresses, and run again."
+        )
+    if height < halt_height:
+        risks["halt"] = (
+            f"The chain was halted after block {halt_height}, which the node has not reached. Use the backup of a "
+            "member that has this block, or add a full node that has it to evnode_extra_peers."
         )
     if unaccepted := [text for name, text in risks.items() if name not in accepted]:
         raise BackupError(

@@ -47,6 +47,8 @@ class Restore(t.NamedTuple):
     files: list[Mapping[str, object]]
     root_paths: list[str]
     signer_address: str | None
+    halt_height: int = 0
+    """The chain's last block, if the backup was written during a halt."""
 
 
 def build_restore(run: Run, source: Source) -> Restore:
@@ -103,7 +105,7 @@ def build_restore(run: Run, source: Source) -> Restore:
         copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
         is_binary_name_confirmed=_is_binary_name_confirmed(run, node),
     )
-    return Restore(plan, files, _root_paths(source, overrides), signer_address)
+    return Restore(plan, files, _root_paths(source, overrides), signer_address, int(manifest.get("halt_height") or 0))
 
 
 def _unit_variables(node: Profile, contents: Mapping[str, bytes]) -> dict[str, str]:

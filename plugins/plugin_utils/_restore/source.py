@@ -61,7 +61,8 @@ class _Field(t.NamedTuple):
 _FIELDS = {
     "chain_id": _Field(_TEXT),
     "height": _Field(),
-    "hash": _Field(_SHA256),
+    "hash": _Field(_SHA256, is_optional=True),
+    "halt_height": _Field(is_optional=True),
     "next_proposer": _Field(_TEXT, is_optional=True),
     "cluster": _Field(),
     "unit": _Field(_TEXT),
@@ -143,6 +144,7 @@ def _parse_manifest(content: bytes) -> Manifest:
             f"The backup's {MANIFEST} is damaged, or from a later version of the collection. Upgrade the collection, "
             "or use another backup"
         )
+    manifest.setdefault("halt_height", None)  # only the backup of a halted chain has it
     for name, field in _FIELDS.items():
         *sections, key = name.split(".")
         section: object = manifest

@@ -18,6 +18,8 @@ class Absence(enum.Enum):
     REFUSED = enum.auto()
     IF_SPARE = enum.auto()
     """The member counts as down, provided that the quorum can spare one more."""
+    DOWN = enum.auto()
+    """The member counts as down, and the action checks the quorum itself."""
     UNCHECKED = enum.auto()
     """The action does not need the member, or has a check of its own."""
 
@@ -44,7 +46,7 @@ _ALSO_HALTED = _IN_ANY_STATE._replace(during_halt=True)
 ACTIONS: Mapping[str, Action] = {
     "status": _ALSO_HALTED,
     "adopt": _WITHOUT_CLUSTER,
-    "backup": Action(needs_membership=False, unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
+    "backup": Action(needs_membership=False, unreachable=Absence.DOWN, in_maintenance=Absence.DOWN, during_halt=True),
     "restore": _WITHOUT_CLUSTER,
     "lead": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
     "restart": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),

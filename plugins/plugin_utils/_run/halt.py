@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
+from ...module_utils._system.systemd import STOPPED_STATES
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Halt
 from .._findings.typed_command import typed_command
@@ -38,3 +40,17 @@ def refuse_during_halt(run: Run, stages: AbstractSet[str]) -> None:
             f"The chain is halted on {', '.join(halted)}, so this run is refused. Nothing was changed. To end the "
             f"halt, run {confirmed_command('resume', run.profiles)}"
         )
+
+
+def require_confirmation(run: Run, action: str, consequence: str) -> None:
+    given, chain_id = run.settings.get("evnode_halt"), find_chain_id(run.profiles)
+    if given != chain_id:
+        reason = f"evnode_halt is {given}, but the chain of this inventory is {chain_id}." if given else consequence
+        raise HaError(f"{reason} Nothing was changed. To confirm, run {confirmed_command(action, run.profiles)}")
+
+
+def is_chain_halted(run: Run) -> bool:
+    """Return whether the halt has stopped a quorum, or at least every member that was read."""
+    profiles = run.profiles
+    stopped = [name for name in read_halts(run) if profiles[name]["active_state"] in STOPPED_STATES]
+    return bool(stopped) and len(stopped) >= min(quorum(len(run.names)), len(profiles))

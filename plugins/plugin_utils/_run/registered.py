@@ -13,6 +13,7 @@ import enum
 class Result(enum.Enum):
     """A missing variable reads as a task that has not run, so a unit test checks that a task registers each one."""
 
+    BACKUP_INSPECTED = "backup_inspected"
     CLIENTS_INSPECTED = "clients_inspected"
     CLIENTS_PROBED = "clients_probed"
     CLIENTS_READ = "clients_read"
@@ -25,6 +26,7 @@ class Result(enum.Enum):
     DRILL_DA_STATUS = "drill_da_status"
     DRILL_SUBMISSION = "drill_submission"
     LOCK_TAKEN = "lock_taken"
+    MAINTENANCE_BLOCKED = "maintenance_blocked"
     MAINTENANCE_SOFTWARE = "maintenance_software"
     MAINTENANCE_STOPPED = "maintenance_stopped"
     NODE_CONFIG_CHECKED = "node_config_checked"

@@ -79,6 +79,7 @@ RULES = {
     "evnode_restore_old_hosts_destroyed": Rules(once=True, listed=False),
     "evnode_restore_secrets": Rules(listed=False),
     "evnode_restore_sha256": Rules(listed=False),
+    "evnode_resume_accept_lag": Rules(alike=True, once=True),
     "evnode_resume_destroyed": Rules(alike=True, once=True),
     "evnode_rollback_trust": Rules(alike=True, once=True),
     "evnode_secure_logging": Rules(),

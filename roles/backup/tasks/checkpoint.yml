@@ -10,12 +10,18 @@
     name: evnode.sequencer_ha.verification
     tasks_from: in_sync.yml
 
-- name: Check that a quorum remains while the follower is stopped
+- name: Check that the follower may still be stopped
   evnode.sequencer_ha.decide:
     about: backup_member
     values:
       member: "{{ backup_choice.member }}"
   run_once: true
+  register: backup_choice
+
+- name: Check that the cluster can restart
+  ansible.builtin.include_tasks:
+    file: downtime.yml
+  when: backup_choice.drained is not none
 
 - name: Check that the follower can start again
   evnode.sequencer_ha.member:
@@ -33,6 +39,14 @@
     lock_state: interruptible
     lock_is_required: "{{ backup_is_source }}"
 
+- name: Drain the leader's clients
+  evnode.sequencer_ha.backup:
+    state: drained
+    directory: "{{ evnode_backup_dir }}"
+    stop: "{{ backup_choice.stop }}"
+    intake_ports: "{{ evnode_intake_ports }}"
+  when: backup_is_drained
+
 - name: Stop the follower to copy the changed files
   evnode.sequencer_ha.backup:
     state: checkpoint
@@ -40,7 +54,20 @@
     client: "{{ backup_client }}"
     stop: "{{ backup_choice.stop }}"
     timeout: "{{ evnode_copy_timeout }}"
+  register: backup_checkpoint
+  ignore_errors: "{{ backup_choice.drained is not none }}" # reported once the leader's ports are open
   when: backup_is_source
+
+- name: Reopen the leader's client ports
+  evnode.sequencer_ha.backup:
+    state: reopened
+    directory: "{{ evnode_backup_dir }}"
+  when: backup_is_drained
+
+- name: Report the failed copy
+  ansible.builtin.fail:
+    msg: "{{ backup_checkpoint.msg }}"
+  when: backup_checkpoint is failed
 
 - name: Make the run lock exclusive again
   ansible.builtin.include_role:

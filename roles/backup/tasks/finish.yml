@@ -4,6 +4,7 @@
     state: finished
     directory: "{{ evnode_backup_dir }}"
     client: "{{ backup_client }}"
+    halted_block: "{{ backup_halted.block | default(omit) }}"
     timeout: "{{ evnode_copy_timeout }}"
   timeout: "{{ evnode_copy_timeout }}" # reading the data for the checksums has no other limit
   register: backup_written

@@ -4,11 +4,16 @@
     name: evnode.sequencer_ha.verification
     tasks_from: in_sync.yml
 
-- name: Choose a follower that can stop without a loss of quorum
+- name: Choose the follower to stop
   evnode.sequencer_ha.decide:
     about: backup_member
   run_once: true
   register: backup_choice
+
+- name: Check that the cluster can restart
+  ansible.builtin.include_tasks:
+    file: downtime.yml
+  when: backup_choice.drained is not none
 
 - name: Estimate the stop and the disk space
   evnode.sequencer_ha.backup:

@@ -108,6 +108,7 @@ argument_specs:
       evnode_copy_accept_downtime:
         description: Seconds for which a copy may stop a source without which no block is produced, up to 86400. That is the
           single sequencer, or a member that the quorum needs, as in a rebuild with three members. V(0) keeps the default limit.
+          C(backup) stops such a member only if this is set.
         type: int
         default: 0
       evnode_copy_port:
@@ -238,6 +239,11 @@ argument_specs:
         description: The chain's ID. It confirms that C(halt) stops the whole chain, or that C(resume) starts it again.
         type: str
         default: ""
+      evnode_resume_accept_lag:
+        description: With C(resume), start changed software although some block stores lack blocks. Set it only if that
+          software executes the existing blocks as before, as with rules that begin at a later height.
+        type: bool
+        default: false
       evnode_resume_destroyed:
         description: With C(resume), confirms that the hosts of these unreachable members are wiped or destroyed.
         type: list
@@ -271,7 +277,7 @@ argument_specs:
         default: /var/backups/evnode
       evnode_backup_from:
         description: With C(backup), the follower to back up. The run is refused while that member is the leader. If
-          empty, the run chooses a follower that is in sync.
+          empty, the run chooses a follower that is in sync, or during a halt the member with the highest block.
         type: str
         default: ""
       evnode_backup_secrets:
@@ -308,11 +314,12 @@ argument_specs:
         type: bool
         default: false
       evnode_restore_accept_fork:
-        description: With C(restore), start block production although the DA head was not reached (C(da)), or although
-          no full node responded (C(full_nodes)). The sequencer may then sign existing heights again, and fork the chain.
+        description: With C(restore), start block production although the DA head was not reached (C(da)),
+          no full node responded (C(full_nodes)), or the last block before a halt is missing (C(halt)).
+          The sequencer may then sign existing heights again, and fork the chain.
         type: list
         elements: str
-        choices: [da, full_nodes]
+        choices: [da, full_nodes, halt]
         default: []
       evnode_secure_logging:
         description: Whether to mask the results of tasks that handle secrets.

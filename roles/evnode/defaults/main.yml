@@ -59,6 +59,7 @@ evnode_restart: [] # members to restart even if nothing has changed, or all
 evnode_repair_da: false # with restart or rollback: repair a frozen DA-included height
 evnode_maintenance: "" # with maintenance and resume: the member to stop, or to start again
 evnode_halt: "" # with halt and resume: the chain's ID, as the confirmation
+evnode_resume_accept_lag: false # with resume: the new software executes the existing blocks as before
 evnode_resume_destroyed: [] # with resume: confirms that these members, which missed the halt, cannot start again
 evnode_rebuild: "" # with rebuild: the member whose data is moved aside and synced again
 evnode_leader: "" # with lead: the new leader
@@ -78,7 +79,7 @@ evnode_restore_secrets: "" # a directory on the controller with signer.json, pas
 evnode_restore_full_nodes: [] # RPC addresses (host:port) of the chain's full nodes
 evnode_restore_height: 0 # confirms the chain's last block; the restore prints it
 evnode_restore_old_hosts_destroyed: false # confirms that no old member can start again
-evnode_restore_accept_fork: [] # da, full_nodes: produce blocks without that check, which can fork the chain
+evnode_restore_accept_fork: [] # da, full_nodes, halt: produce blocks without that check, which can fork the chain
 
 # --- Debugging --------------------------------------------------------------------------------------------------------
 evnode_secure_logging: true # false shows masked task results; use it only with test keys

@@ -5,33 +5,45 @@
   run_once: true
   register: maintenance_scope
 
-# With a mode, the lock is refused during a handover.
-- name: Acquire the run lock on the reachable members
-  evnode.sequencer_ha.run_lock:
-    unit: "{{ evnode_unit }}"
-    run: "{{ discovery_chain.run }}"
-    mode: "{{ discovery_self.sequencer.mode }}"
-    take_over: "{{ evnode_take_over }}"
-    urgent: true
-
-- name: Keep the node from starting again
-  evnode.sequencer_ha.halt:
-    state: blocked
-    client_unit: "{{ evnode_client_unit }}"
+# A broken host must not keep the others from stopping. It counts as having missed the halt.
+- name: Stop the members
+  ignore_unreachable: true
   when: inventory_hostname in maintenance_scope.members
+  block:
+    # With a mode, the lock is refused during a handover.
+    - name: Acquire the run lock on the reachable members
+      evnode.sequencer_ha.run_lock:
+        unit: "{{ evnode_unit }}"
+        run: "{{ discovery_chain.run }}"
+        mode: "{{ discovery_self.sequencer.mode }}"
+        take_over: "{{ evnode_take_over }}"
+        urgent: true
+      register: maintenance_locked
+      failed_when: maintenance_locked.is_busy | default(false)
 
-# A task of its own, because the leader needs the followers until it is drained.
-- name: Drain the clients
-  evnode.sequencer_ha.halt:
-    state: drained
-    intake_ports: "{{ evnode_intake_ports }}"
-  when: inventory_hostname in maintenance_scope.members
+    - name: Keep the node from starting again
+      evnode.sequencer_ha.halt:
+        state: blocked
+        client_unit: "{{ evnode_client_unit }}"
+      timeout: 180
+      register: maintenance_blocked
+      ignore_errors: true
 
-- name: Stop the node
-  evnode.sequencer_ha.halt:
-    state: stopped
-  register: maintenance_stopped
-  when: inventory_hostname in maintenance_scope.members
+    # A task of its own, because the leader needs the followers until it is drained.
+    - name: Drain the clients
+      evnode.sequencer_ha.halt:
+        state: drained
+        intake_ports: "{{ evnode_intake_ports }}"
+      timeout: 180
+      register: maintenance_drained
+      ignore_errors: true
+
+    - name: Stop the node
+      evnode.sequencer_ha.halt:
+        state: stopped
+      timeout: 300
+      register: maintenance_stopped
+      ignore_errors: true
 
 - name: Find the last block
   evnode.sequencer_ha.decide:
@@ -44,3 +56,15 @@
     state: recorded
     stopped: "{{ maintenance_record.stopped }}"
     height: "{{ maintenance_record.height | default(omit, true) }}"
+    stored_heights: "{{ maintenance_record.stored_heights }}"
+  timeout: 180
+  register: maintenance_recorded
+  ignore_errors: true # resume reads each member again, and trusts only the records of a quorum
+  ignore_unreachable: true
+  when: inventory_hostname in maintenance_record.stopped
+
+- name: Report the unpublished blocks and the members that need attention
+  ansible.builtin.debug:
+    msg: "{{ maintenance_record.lines }}"
+  run_once: true
+  when: not ansible_check_mode

@@ -12,21 +12,37 @@
     public: true
   when: evnode_program | length > 0
 
-- name: Read the checksums of the member's binaries
+- name: Read the member's checksums and last block
   evnode.sequencer_ha.halt:
     state: inspected
     client_unit: "{{ evnode_client_unit }}"
   timeout: 300
   register: maintenance_software
-  when: discovery_self.sequencer.mode in ['raft', 'lost']
+  when: discovery_self.sequencer.mode in ['raft', 'lost'] or (discovery_self.sequencer.mode == 'follower' and discovery_chain.state != 'single')
 
-- name: Check that all members will run the same binaries
+- name: Check that all members will execute each block by the same rules
   evnode.sequencer_ha.decide:
     about: check_resume
     values:
       program_sha256: "{{ restart_sha256 if evnode_program else '' }}"
   run_once: true
   register: maintenance_plan
+
+- name: Show the warnings
+  ansible.builtin.debug:
+    msg: "{{ maintenance_plan.lines }}"
+  run_once: true
+  when: maintenance_plan.lines | length > 0
+
+- name: Test the new binary
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.preflight
+    tasks_from: binary.yml
+    public: true
+  vars:
+    preflight_binary_host: "{{ maintenance_plan.test_host }}"
+    preflight_binary_sha256: "{{ maintenance_plan.new_binary }}"
+  when: maintenance_plan.test_host is not none and maintenance_software is not skipped
 
 - name: Upgrade the member
   when: inventory_hostname in maintenance_plan.upgrade
@@ -47,13 +63,16 @@
 # If this run dies during the next task, no member that it has released may still count as stopped.
 - name: Record which members stay stopped
   evnode.sequencer_ha.halt:
-    state: recorded
+    state: resuming
     stopped: "{{ maintenance_plan.stopped }}"
-    height: "{{ maintenance_plan.height | default(omit, true) }}"
+    client_unit: "{{ evnode_client_unit }}"
+  when: inventory_hostname not in maintenance_plan.unwritable
 
 - name: Allow the node to start
   evnode.sequencer_ha.halt:
     state: absent
+    client_unit: "{{ evnode_client_unit }}"
+  when: inventory_hostname not in maintenance_plan.unwritable
 
 - name: Start the chain
   when: not ansible_check_mode and discovery_chain.state != 'single'
@@ -69,7 +88,7 @@
         grow_by: 1
         grow_timeout: "{{ evnode_block_timeout }}"
       timeout: "{{ evnode_block_timeout | int + 300 }}"
-      when: inventory_hostname in raft_bootstrap_recovery.start
+      when: maintenance_is_resumed
 
     - name: Wait for new blocks
       evnode.sequencer_ha.node_status_info:
@@ -78,7 +97,7 @@
         grow_timeout: "{{ evnode_block_timeout }}"
       timeout: "{{ evnode_block_timeout | int + 300 }}"
       register: maintenance_resumed
-      when: inventory_hostname in raft_bootstrap_recovery.start
+      when: maintenance_is_resumed
 
     - name: Check that the member has a block after the halt
       ansible.builtin.assert:
@@ -87,10 +106,32 @@
         fail_msg: >-
           The halt has ended, but {{ inventory_hostname }} has no new block. See docs/operate/halt.md#if-the-chain-does-not-resume
         quiet: true
-      when: inventory_hostname in raft_bootstrap_recovery.start
+      when: maintenance_is_resumed
+
+    - name: Delete the record of the halt
+      evnode.sequencer_ha.halt:
+        state: forgotten
+      when: maintenance_is_resumed
+
+    - name: Check that the guard reads the new leader's entries
+      evnode.sequencer_ha.member:
+        state: guard_checked
+        allow_unguarded: "{{ evnode_allow_unguarded }}"
+        has_run: "{{ preflight_binary_has_run | default(false) }}"
+        timeout: "{{ evnode_block_timeout }}"
+      register: maintenance_guarded
+      ignore_errors: true # the next task adds the way back
+      when: maintenance_is_resumed and (evnode_program | length > 0 or maintenance_plan.new_binary is not none)
+
+    - name: Report a guard that does not work with the new binary
+      ansible.builtin.fail:
+        msg: >-
+          The chain has resumed, and no previous binary was deleted. To return to it, see
+          docs/operate/halt.md#if-the-chain-does-not-resume. {{ maintenance_guarded.msg }}
+      when: maintenance_guarded is failed
 
     - name: Delete the previous binary
       evnode.sequencer_ha.halt:
         state: upgrade_kept
         program_sha256: "{{ restart_sha256 }}"
-      when: evnode_program | length > 0 and inventory_hostname in raft_bootstrap_recovery.start
+      when: evnode_program | length > 0 and maintenance_is_resumed

@@ -8,17 +8,9 @@
     take_over: "{{ evnode_take_over }}"
     urgent: true
 
-# Read twice, because the hosts' records must be older than the Raft logs that are compared with them.
-- name: Read the watch service's records
-  evnode.sequencer_ha.outage_info:
-    unit: "{{ evnode_unit }}"
-  timeout: 60
-  register: raft_bootstrap_recorded
-- name: Read the Raft logs
-  evnode.sequencer_ha.outage_info:
-    unit: "{{ evnode_unit }}"
-  timeout: 60
-  register: raft_bootstrap_outage
+- name: Read the members' Raft state
+  ansible.builtin.import_tasks:
+    file: outage_read.yml
 
 - name: Decide which members may start
   evnode.sequencer_ha.decide:

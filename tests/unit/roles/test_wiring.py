@@ -28,7 +28,12 @@ def test_a_task_registers_every_result_that_python_reads() -> None:
 def test_every_registered_result_is_read() -> None:
     """This also finds a rename in one of two tasks that register the same variable."""
     read_in_tasks = set(re.findall(r"(?<!register: )(?<!about: )\b\w+", TASKS))
-    only_for_lint = {"lock_released", "rollback_withdrawn"}  # ignore_errors needs a register
+    only_for_lint = {
+        "lock_released",
+        "maintenance_drained",
+        "maintenance_recorded",
+        "rollback_withdrawn",
+    }  # ignore_errors needs a register
     assert REGISTERED - READ_IN_PYTHON - read_in_tasks == only_for_lint
     assert set(re.findall(r"\bResult\.([A-Z_]+)", PYTHON)) == {result.name for result in Result}
 

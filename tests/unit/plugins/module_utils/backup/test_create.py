@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
 import getpass
 import grp
@@ -19,6 +20,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import create, manifest, restore
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy import checkpoint, transfer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy.archive import Directory
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import disk
@@ -155,3 +157,32 @@ def test_a_restore_trusts_holes_only_if_the_share_reports_blocks(
         restore._copy_store(t.cast("t.Any", str(written / "store")), store_at(tmp_path / "restored"), 600)
     assert contents(tmp_path / "restored") == contents(written / "store")
     assert ("--sparse" in popen.call_args.args[0]) is reports_blocks
+
+
+@pytest.mark.parametrize("client_state", ["active", "inactive"])
+@pytest.mark.parametrize("started", [None, "node.service", "reth.service"])
+def test_a_halted_member_is_copied_only_while_nothing_runs(monkeypatch, client_state, started):
+    states = {"node.service": "inactive", "reth.service": client_state}
+
+    def copy(_backup):
+        assert set(states.values()) == {"inactive"}
+        states.update({started: "failed"} if started else {})
+
+    pause = mock.Mock(
+        is_paused=lambda _unit: False,
+        pause=lambda unit, _limit: states.update({f"{unit}.service": "inactive"}),
+        resume=lambda unit: states.update({f"{unit}.service": "active"}),
+    )
+    write = mock.Mock()
+    for name, fake in {"copy_live": copy, "pause": pause, "write_atomic": write}.items():
+        monkeypatch.setattr(create, name, fake)
+    monkeypatch.setattr(create, "recorded_data_in_home", lambda _directory: [])
+    monkeypatch.setattr(create.Backup, "stores", lambda _backup: [])
+    monkeypatch.setattr(manifest, "require_space", mock.Mock())
+    monkeypatch.setattr(create.systemd, "show", lambda unit, *_names, **_options: {"ActiveState": states[unit]})
+    profile = {"unit": "node", "chain_id": "c", "db_path": "/nonexistent"}
+    backup = create.Backup(profile, Client("reth", "url"), "/nonexistent", "run", 60)
+    with pytest.raises(BackupError, match="started during the copy") if started else contextlib.nullcontext():
+        create.copy_halted(backup, {"height": 8}, check=False)
+    assert write.called == (not started)
+    assert (states["reth.service"] == "active") == (client_state == "active")

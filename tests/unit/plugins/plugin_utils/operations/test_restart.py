@@ -51,7 +51,7 @@ def test_five_members_can_do_without_one(tag: str) -> None:
     assert result["peer_ids"]["node-4"] == "id-of-node-4"
 
 
-@pytest.mark.parametrize("tag", ["backup", "lead", "restart"])
+@pytest.mark.parametrize("tag", ["lead", "restart"])
 @pytest.mark.parametrize(("size", "down"), [(3, ["node-3"]), (3, ["node-1"]), (5, ["node-2", "node-5"])])
 def test_no_restart_without_a_spare_member(tag: str, size: int, down: list[str]) -> None:
     message = chain(cluster(size, *down), tag)["msg"]

@@ -416,3 +416,12 @@ def test_no_value_of_a_manifest_has_a_line_break(build: t.Callable[..., Restore]
 def test_an_oversized_manifest_is_refused(value: bytes) -> None:
     with pytest.raises(BackupError, match="is damaged"):
         from_backup("id", {"manifest.json": b'{"format": 1, "a": %s}' % value}, "ev-node", {})
+
+
+def test_no_block_is_produced_unasked_below_the_last_block_of_a_halt() -> None:
+    sync: t.Any = {"height": 20, "hash": None, "next_proposer": ADDRESS, "da": SCAN, **full_nodes(20)}
+    confirmed: t.Any = {"evnode_restore_height": 20, "evnode_restore_old_hosts_destroyed": True}
+    gate.require_confirmation(inventory_of(**confirmed), sync, ADDRESS, 20)
+    gate.require_confirmation(inventory_of(**confirmed, evnode_restore_accept_fork=["halt"]), sync, ADDRESS, 21)
+    with pytest.raises(BackupError, match=r"halted after block 21.*accept_fork=halt"):
+        gate.require_confirmation(inventory_of(**confirmed, **BOTH), sync, ADDRESS, 21)

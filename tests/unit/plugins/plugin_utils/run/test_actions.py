@@ -47,7 +47,7 @@ TABLE = """
                   single single-1 committed cluster 3-1    5-1    5-first unlisted wiped   3-maint 5-maint
 status            runs   runs     runs      runs    runs   runs   runs    runs     runs    runs    runs
 adopt             runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
-backup            SINGLE UNREAD   runs      runs    QUORUM down   FIRST   runs     runs    QUORUM  down
+backup            SINGLE UNREAD   runs      runs    down   down   FIRST   runs     runs    down    down
 restore           runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
 lead              SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  MEMBERS QUORUM  down
 restart           SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  MEMBERS QUORUM  down

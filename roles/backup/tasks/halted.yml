@@ -1,0 +1,35 @@
+---
+# Held during the whole copy, because a resume would start the node.
+- name: Acquire the run lock on the reachable members
+  evnode.sequencer_ha.run_lock:
+    unit: "{{ evnode_unit }}"
+    run: "{{ discovery_chain.run }}"
+    take_over: "{{ evnode_take_over }}"
+
+- name: Read the member's last block
+  evnode.sequencer_ha.halt:
+    state: inspected
+    client_unit: "{{ evnode_client_unit }}"
+  timeout: 300
+  register: backup_inspected
+  when: discovery_self.sequencer.mode in ['raft', 'lost']
+
+- name: Choose the member with the highest block
+  evnode.sequencer_ha.decide:
+    about: backup_halted_member
+  run_once: true
+  register: backup_halted
+
+- name: Copy the data of the stopped node
+  evnode.sequencer_ha.backup:
+    state: copied
+    directory: "{{ evnode_backup_dir }}"
+    client: "{{ backup_client }}"
+    halted_block: "{{ backup_halted.block }}"
+    timeout: "{{ evnode_copy_timeout }}"
+  when: backup_is_source
+
+- name: Show the steps that check mode skips
+  ansible.builtin.debug:
+    msg: A real run writes a backup to {{ evnode_backup_dir }} on {{ inventory_hostname }}, and starts no node.
+  when: backup_is_source and ansible_check_mode
