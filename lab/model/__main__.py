@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from lab.model import first_block, leases, next_leader, outage, raft_files, self_repair
+from lab.model import first_block, halt, leases, next_leader, outage, raft_files, self_repair
 from lab.model.handover import Handover
 from lab.model.search import SearchResult, search
 
@@ -140,6 +140,12 @@ def main(argv: Sequence[str] | None = None) -> int:
         turns = search(self_repair.State(left_out), self_repair.successors, self_repair.violated, self_repair.end)
         as_expected &= check(
             f"The same without {left_out}." if left_out else "Members repair themselves.", turns, is_safe=not left_out
+        )
+    for first in halt.VARIANTS:
+        halted = search(first, halt.successors, halt.violated, halt.end)
+        title = f"The chain is halted and resumed (faults: {first.faults}, blocks: {first.max_height})."
+        as_expected &= check(
+            f"The same without {first.left_out}." if first.left_out else title, halted, is_safe=not first.left_out
         )
     return 0 if as_expected else 1
 
