@@ -5,3 +5,5 @@ bugfixes:
   - If an ev-node release changes the header hash, ``verify`` reports ``history-unread``. Before, the check for orphaned
     blocks stopped silently, or reported false forks.
   - An RPC response in an unknown format is an error, instead of reading as a follower, an empty block or a missing key.
+  - A restore no longer takes headers in an unknown format, such as compressed ones, for the absence of later blocks. It
+    refuses if it cannot read the node's newest included header, and prints the number of other unreadable blobs.

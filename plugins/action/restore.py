@@ -109,7 +109,9 @@ class ActionModule(ActionBase):
                     "the cause, and run again"
                 )
             is_over = is_stalled or 0 < timeout < now - started
-            if is_over or not (gate.da_problem(sync) or gate.nodes_ahead(sync) or sync["height"] < restore.halt_height):
+            is_behind = gate.da_problem(sync) or gate.nodes_ahead(sync) or sync["height"] < restore.halt_height
+            # If unreadable blobs are blocks in a newer format, the node finds them, given the time.
+            if is_over or not (is_behind or sync["da"]["unreadable_blobs"]):
                 return {"summary": gate.describe_sync(run, sync)}
             if live.on:
                 live.write(Display(), f"height {sync['height']}, DA layer read up to {sync['da']['next_height'] - 1}")

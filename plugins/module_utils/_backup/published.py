@@ -7,6 +7,9 @@
 ev-node does not report whether it has reached the DA head. A header without its data would not show in the node's
 height either, although that height has been signed. Signatures are not verified: anyone can write to a namespace, but a
 forged header can only make a restore refuse.
+
+An unreadable blob may be a stranger's, or a header in a newer format. It is counted, and is an error only in the place
+of a header that the node has seen included, which no stranger can remove.
 """
 
 from __future__ import annotations
@@ -16,7 +19,7 @@ import typing as t
 from concurrent.futures import ThreadPoolExecutor
 
 from .._node import da_client
-from .._node.da_blobs import header_height, read_blobs, read_head
+from .._node.da_blobs import header_height, is_readable, read_blobs, read_head
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 BLOB_TIMEOUT_S = 60.0  # as in ev-node: a light node fetches the blobs from its peers
@@ -30,6 +33,14 @@ class Scan(t.NamedTuple):
     highest_block: int = 0
     head: int | None = None
     error: str | None = None
+    unreadable_blobs: int = 0
+
+
+class Included(t.NamedTuple):
+    """The newest block that the node has seen on the DA layer, and the DA height of its header."""
+
+    block: int
+    da_height: int
 
 
 def scan(
@@ -39,29 +50,39 @@ def scan(
     start: Scan,
     *,
     seconds: float,
+    included: Included | None = None,
     clock: Clock = SYSTEM_CLOCK,
 ) -> Scan:
     """Continue a scan of the header namespace (hex) up to the DA head, or for about ``seconds``."""
-    next_height, highest, head = start.next_height, start.highest_block, None
+    next_height, highest, unreadable = start.next_height, start.highest_block, start.unreadable_blobs
+    head = error = None
     deadline = clock.monotonic() + seconds
-    read = functools.partial(_highest_block_at, settings, namespace, chain_id)
+    read = functools.partial(_read_da_height, settings, namespace, chain_id)
     try:
         head = read_head(settings)
         if head < next_height - 1:
-            return Scan(
-                next_height, highest, head, f"the DA node's head is {head}: it is behind, or on another network"
-            )
+            raise da_client.DaError(f"the DA node's head is {head}: it is behind, or on another network")
+        if included and highest < included.block:
+            block, count = read(included.da_height)
+            if block < included.block and count:
+                raise da_client.DaError(
+                    f"the header of block {included.block} at DA height {included.da_height} has a format that this "
+                    "release of the collection cannot read, so upgrade the collection"
+                )
+            deadline = clock.monotonic() + seconds  # a slow DA node must not keep the scan from starting
         with ThreadPoolExecutor(_PARALLEL_REQUESTS) as pool:
             while next_height <= head and clock.monotonic() < deadline:
-                for block in pool.map(read, range(next_height, min(next_height + _PARALLEL_REQUESTS, head + 1))):
-                    next_height, highest = next_height + 1, max(highest, block)
+                for block, count in pool.map(read, range(next_height, min(next_height + _PARALLEL_REQUESTS, head + 1))):
+                    next_height, highest, unreadable = next_height + 1, max(highest, block), unreadable + count
     except da_client.DaError as exc:
-        return Scan(next_height, highest, head, exc.message)
+        error = exc.message
     except (KeyError, TypeError, ValueError):
-        return Scan(next_height, highest, head, "the DA node's response is not in Celestia's format")
-    return Scan(next_height, highest, head)
+        error = "the DA node's response is not in Celestia's format"
+    return Scan(next_height, highest, head, error, unreadable)
 
 
-def _highest_block_at(settings: da_client.DaSettings, namespace: str, chain_id: str, da_height: int) -> int:
+def _read_da_height(settings: da_client.DaSettings, namespace: str, chain_id: str, da_height: int) -> tuple[int, int]:
+    """Return the chain's highest block at a DA height, and the number of unreadable blobs."""
     blobs = read_blobs(settings, namespace, da_height, timeout=BLOB_TIMEOUT_S)
-    return max((header_height(blob, chain_id) for blob in blobs), default=0)
+    highest = max((header_height(blob, chain_id) for blob in blobs), default=0)
+    return highest, sum(not is_readable(blob) for blob in blobs)

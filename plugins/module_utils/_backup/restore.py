@@ -160,13 +160,15 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
     with locked(plan) as record:
         namespace = node.namespaces()["header"] or ""
         source = hashlib.sha256(f"{plan.da['address']} {namespace}".encode()).hexdigest()
-        next_height, highest_block = record.scan if record.scan_source == source else (0, 0)
+        # The record of an earlier release has no count of unreadable blobs.
+        next_height, highest_block, *unreadable = record.scan if record.scan_source == source else (0, 0)
         # Headers are published in order, so none that the node lacks is older than its newest included one.
-        included = included_height(node)
-        first = (node.metadata(f"rhb/{included}/h") if included else None) or plan.node["da_start_height"] or 1
-        start = published.Scan(max(next_height, first), highest_block)
-        scan = _scan_da_layer(plan, namespace, start)
-        write_record(plan, record._replace(scan=(scan.next_height, scan.highest_block), scan_source=source))
+        included = _read_included(node)
+        first = included.da_height if included else plan.node["da_start_height"] or 1
+        start = published.Scan(max(next_height, first), highest_block, unreadable_blobs=sum(unreadable))
+        scan = _scan_da_layer(plan, namespace, start, included)
+        progress = scan.next_height, scan.highest_block, scan.unreadable_blobs
+        write_record(plan, record._replace(scan=progress, scan_source=source))
     compared = [full_nodes.compare(address, node) for address in plan.full_nodes]
     state, service = node.state(), plan.member.service
     restarts = systemd.restart_count(service)
@@ -181,11 +183,21 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
     }
 
 
-def _scan_da_layer(plan: Plan, namespace: str, start: published.Scan) -> published.Scan:
+def _read_included(node: NodeClient) -> published.Included | None:
+    block = included_height(node)
+    da_height = node.metadata(f"rhb/{block}/h") if block else None
+    return published.Included(block, da_height) if da_height else None
+
+
+def _scan_da_layer(
+    plan: Plan, namespace: str, start: published.Scan, included: published.Included | None
+) -> published.Scan:
     """Not as root, because the backup chooses the address."""
     account, settings = service_account(plan.node), DaSettings(**plan.da)
-    scan = functools.partial(published.scan, settings, namespace, plan.node["chain_id"], start, seconds=_SCAN_S)
-    return published.Scan(*request_unprivileged(account, scan, _SCAN_S + 2 * published.BLOB_TIMEOUT_S))
+    scan = functools.partial(
+        published.scan, settings, namespace, plan.node["chain_id"], start, seconds=_SCAN_S, included=included
+    )
+    return published.Scan(*request_unprivileged(account, scan, _SCAN_S + 3 * published.BLOB_TIMEOUT_S))
 
 
 def start_sequencer(plan: Plan, height: int) -> tuple[bool, int]:

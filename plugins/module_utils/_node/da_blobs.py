@@ -51,16 +51,27 @@ def data_height(blob: bytes, chain_id: str) -> int:
     return _height(blob, (_CONTENT, _METADATA), _DATA_CHAIN_ID, chain_id)
 
 
+def is_readable(blob: bytes) -> bool:
+    """Return whether a blob is a header or the data of a block, of any chain."""
+    return bool(_parse(blob, (_CONTENT,), _HEADER_CHAIN_ID) or _parse(blob, (_CONTENT, _METADATA), _DATA_CHAIN_ID))
+
+
 def _height(blob: bytes, path: tuple[int, ...], chain_id_field: int, chain_id: str) -> int:
+    found_id, height = _parse(blob, path, chain_id_field) or (b"", 0)
+    return height if found_id == chain_id.encode() else 0
+
+
+def _parse(blob: bytes, path: tuple[int, ...], chain_id_field: int) -> tuple[bytes, int] | None:
+    """Return the chain ID and the height in the message at ``path``, None if the blob has another format."""
     try:
         fields = _fields(blob)
         for number in path:
             encoded = fields.get(number)
             fields = _fields(encoded) if isinstance(encoded, bytes) else {}
     except (IndexError, ValueError):
-        return 0
-    height = fields.get(_HEIGHT)
-    return height if isinstance(height, int) and fields.get(chain_id_field) == chain_id.encode() else 0
+        return None
+    chain_id, height = fields.get(chain_id_field), fields.get(_HEIGHT)
+    return (chain_id, height) if isinstance(chain_id, bytes) and isinstance(height, int) else None
 
 
 def _fields(message: bytes) -> dict[int, int | bytes]:

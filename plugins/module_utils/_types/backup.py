@@ -53,6 +53,7 @@ class DaScan(t.TypedDict):
     highest_block: int
     head: int | None
     error: str | None
+    unreadable_blobs: int
 
 
 class FullNode(t.TypedDict):

@@ -58,6 +58,16 @@ def nodes_ahead(sync: Sync) -> list[str]:
     ]
 
 
+def _describe_scan(scan: DaScan) -> str:
+    read = f"read up to its head, DA height {scan['head']}"
+    if not scan["unreadable_blobs"]:
+        return f"{read}, and has no later block"
+    return (
+        f"{read}. It has no readable later block, but {scan['unreadable_blobs']} unreadable blob(s): a stranger's, or "
+        "blocks in a newer format. Check that evnode_program is the last binary that the chain ran"
+    )
+
+
 def describe_sync(run: Run, sync: Sync) -> list[str]:
     """Return what the operator needs to confirm the height."""
     full_nodes = [
@@ -71,10 +81,9 @@ def describe_sync(run: Run, sync: Sync) -> list[str]:
         if (survey or {}).get("unreachable")
     ]
     block_hash = f" (hash {sync['hash']})" if sync["hash"] else ""
-    read = f"read up to its head, DA height {sync['da']['head']}, and has no later block"
     return [
         f"{run.sequencer} runs as a full node at height {sync['height']}{block_hash}.",
-        f"  DA layer      {da_problem(sync) or read}",
+        f"  DA layer      {da_problem(sync) or _describe_scan(sync['da'])}",
         *(f"  Full node     {line}" for line in full_nodes or ["none in evnode_restore_full_nodes"]),
         *([f"  Unreachable   {', '.join(unreachable)}"] if unreachable else []),
     ]

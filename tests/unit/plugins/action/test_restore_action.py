@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.action import restore
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
-DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None}
+DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None, "unreadable_blobs": 0}
 
 
 def catch_up(monkeypatch: pytest.MonkeyPatch, readings: list[tuple[int, int]]) -> str:
@@ -25,7 +25,7 @@ def catch_up(monkeypatch: pytest.MonkeyPatch, readings: list[tuple[int, int]]) -
     common = {"hash": None, "da": DA, "full_nodes": [], "last_exit": "bad block"}
     results = [{"sync": {**common, "height": height, "restarts": restarts}} for height, restarts in readings]
     action = mock.Mock(_run=Run({}), **{"_call.side_effect": results})
-    return restore.ActionModule._sync(action, mock.Mock())["summary"][0]
+    return " ".join(restore.ActionModule._sync(action, mock.Mock(halt_height=0))["summary"])
 
 
 def test_a_node_that_makes_progress_may_restart(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -34,6 +34,12 @@ def test_a_node_that_makes_progress_may_restart(monkeypatch: pytest.MonkeyPatch)
 
 def test_a_stall_without_a_new_restart_is_left_to_the_next_task(monkeypatch: pytest.MonkeyPatch) -> None:
     assert "at height 5" in catch_up(monkeypatch, [(5, 1)] * 3)
+
+
+def test_unreadable_blobs_give_the_node_time_and_are_reported(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(DA, "unreadable_blobs", 2)
+    summary = catch_up(monkeypatch, [(9, 0), *[(12, 0)] * 3])
+    assert "at height 12" in summary and "2 unreadable blob(s)" in summary
 
 
 def test_a_crash_loop_is_reported_instead_of_missing_peers(monkeypatch: pytest.MonkeyPatch) -> None:

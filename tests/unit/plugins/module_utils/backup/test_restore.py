@@ -10,6 +10,7 @@ import base64
 import os
 import tracemalloc
 import typing as t
+import zlib
 from pathlib import Path
 from unittest import mock
 
@@ -109,10 +110,10 @@ def test_a_scan_finds_the_highest_header_and_resumes_after_an_error(
     monkeypatch.setattr(da_client, "call", call)
     settings = da_client.DaSettings("")
     first = published.scan(settings, "00", "test", published.Scan(1), seconds=600)
-    assert first == (25, 300, 30, "syncing")
-    assert published.scan(settings, "00", "test", first, seconds=0) == (25, 300, 30, None)
+    assert first == (25, 300, 30, "syncing", 0)
+    assert published.scan(settings, "00", "test", first, seconds=0) == (25, 300, 30, None, 0)
     failing.clear()
-    assert published.scan(settings, "00", "test", first, seconds=600) == (31, 301, 30, None)
+    assert published.scan(settings, "00", "test", first, seconds=600) == (31, 301, 30, None, 0)
     assert "on another network" in str(published.scan(settings, "00", "test", published.Scan(90), seconds=600).error)
 
 
@@ -276,6 +277,38 @@ def test_a_node_that_stays_down_is_reported_with_its_last_exit(restarting: tuple
     node.namespaces.side_effect = RpcError("refused", "connection refused")
     with pytest.raises(BackupError, match=r"chain.service did not respond within 0 s: exit status 1"):
         restore.read_sync(plan._replace(timeout=0))
+
+
+def scan_blobs(monkeypatch: pytest.MonkeyPatch, *blobs: list[bytes]) -> published.Scan:
+    """Scan the DA heights from 1 on, for a node that has seen block 50 at the first one."""
+    monkeypatch.setattr(published, "read_head", lambda _settings: len(blobs))
+    monkeypatch.setattr(published, "read_blobs", lambda _settings, _namespace, height, timeout: blobs[height - 1])
+    settings, included = da_client.DaSettings(""), published.Included(50, 1)
+    return published.scan(settings, "00", "test", published.Scan(1), seconds=600, included=included)
+
+
+def test_headers_in_another_format_are_an_error(monkeypatch: pytest.MonkeyPatch) -> None:
+    scan = scan_blobs(monkeypatch, [zlib.compress(header_blob(50))], [zlib.compress(header_blob(99))])
+    assert "block 50 at DA height 1 has a format" in str(scan.error)
+
+
+def test_a_strangers_blobs_are_only_counted(monkeypatch: pytest.MonkeyPatch) -> None:
+    data = b"\x0a\x0a\x0a\x08\x0a\x04test\x10\x32"
+    scan = scan_blobs(monkeypatch, [b"spam", header_blob(50), data], [b"\xff" * 64, header_blob(99, "other")])
+    assert scan == published.Scan(3, 50, 2, None, unreadable_blobs=2)
+
+
+def test_a_scan_continues_with_its_count_and_the_included_block(
+    restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def scan(*arguments: t.Any, included: published.Included, seconds: float) -> published.Scan:
+        return published.Scan(included.da_height, included.block, unreadable_blobs=arguments[-1].unreadable_blobs + 1)
+
+    plan, node = restarting
+    node.metadata.side_effect = {"d": 7, "rhb/7/h": 3}.get
+    monkeypatch.setattr(published, "scan", scan)
+    restore.read_sync(plan._replace(timeout=600))
+    assert restore.read_sync(plan._replace(timeout=600))["da"] == published.Scan(3, 7, unreadable_blobs=2)._asdict()
 
 
 def test_the_da_layer_is_not_read_as_root(restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch) -> None:

@@ -207,7 +207,7 @@ def test_another_node_prevents_a_restore(survey: t.Any, message: str | None) -> 
             gate.refuse_other_nodes(inventory)
 
 
-SCAN = {"next_height": 51, "highest_block": 20, "head": 50, "error": None}
+SCAN = {"next_height": 51, "highest_block": 20, "head": 50, "error": None, "unreadable_blobs": 0}
 BOTH = {"evnode_restore_accept_fork": ["da", "full_nodes"]}
 
 
