@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import typing as t
 from collections.abc import Iterator, Mapping
 
@@ -94,11 +95,18 @@ def send(
 ) -> dict[str, t.Any]:
     """Run a module of the collection, by default the task's own, on the task's host."""
     name = (module_name or str(action._task.action)).rpartition(".")[2]
-    result = dict(
-        action._execute_module(
-            module_name=f"evnode.sequencer_ha.{name}", module_args=dict(module_args), task_vars=dict(task_vars or {})
+    # Ansible parses all of a module's imports at its first call. A quarter of that time is garbage collection.
+    gc.disable()
+    try:
+        result = dict(
+            action._execute_module(
+                module_name=f"evnode.sequencer_ha.{name}",
+                module_args=dict(module_args),
+                task_vars=dict(task_vars or {}),
+            )
         )
-    )
+    finally:
+        gc.enable()
     if isinstance(result.get("msg"), str):
         result["msg"] = resolve_commands(result["msg"])
     return result

@@ -63,11 +63,13 @@ class TaskResults:
     """The results that tasks have registered, by host."""
 
     def __init__(self, hostvars: HostVariables, members: Sequence[str]) -> None:
-        self._hostvars, self._members = hostvars, members
+        self._members = members
+        # Cached, because Ansible copies a whole result at every access.
+        self._read = functools.cache(lambda host, name: hostvars.of(host).get(name))
 
     def get(self, variable: Result, host: str) -> t.Any:
         """Return the result that a task has registered on a host, None if it has not run."""
-        return self._hostvars.of(host).get(variable.value)
+        return self._read(host, variable.value)
 
     def by_member(self, variable: Result, hosts: Sequence[str] | None = None) -> dict[str, t.Any]:
         """Return the result that a task has registered on each member, or on ``hosts``; None if it has not run."""
