@@ -120,7 +120,7 @@
         has_run: "{{ preflight_binary_has_run | default(false) }}"
         timeout: "{{ evnode_block_timeout }}"
       register: maintenance_guarded
-      ignore_errors: true # the next task adds the way back
+      ignore_errors: true # the next task adds the remedy
       when: maintenance_is_resumed and (evnode_program | length > 0 or maintenance_plan.new_binary is not none)
 
     - name: Report a guard that does not work with the new binary
@@ -135,3 +135,8 @@
         state: upgrade_kept
         program_sha256: "{{ restart_sha256 }}"
       when: evnode_program | length > 0 and maintenance_is_resumed
+
+    - name: Check the DA polling of the new binary
+      ansible.builtin.include_tasks:
+        file: polling.yml
+      when: evnode_da_polling | bool and inventory_hostname in maintenance_plan.upgrade[:1]

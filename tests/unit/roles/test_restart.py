@@ -111,3 +111,12 @@ def test_a_local_binary_must_have_the_stated_checksum(tmp_path: Path) -> None:
     hosts, answers = upgrade(tmp_path, evnode_program_sha256="ab" * 32)
     run = run_with_stubs(tmp_path, [role("restart", "checksum")], hosts, answers, code=2)
     assert "but evnode_program_sha256 is abab" in " ".join(run.shown.split())
+
+
+def test_a_resume_asks_for_a_restart_only_if_polling_has_to_change(tmp_path: Path) -> None:
+    hosts, answers = synced_members(leader="node-2", maintenance_plan={"new_binary": "ab"})
+    for name, host in hosts.items():
+        host["discovery_self"] = {"sequencer": {"can_poll_da": name == "node-1"}}
+    answers["member"] = {"binaries": {"can_poll": False}}
+    run = run_with_stubs(tmp_path, [role("maintenance", "polling")], hosts, answers)
+    assert " ".join(run.shown.split()).count("the new one cannot poll the DA node") == 1
