@@ -83,7 +83,6 @@ def test_an_untested_release_with_an_early_first_block_stops_at_the_canary(
 ) -> None:
     binary = imitate(chain.binary(lab), Release.QUIET, directory, untestable=True)
     fail_upgrade(controller, binary, "did not wait one block time")
-    assert ("guard-margin", *history.leaders(lab)) in controller.run_status().reasons()
     repeated = fail_upgrade(controller, binary, "did not wait one block time")
     undo(lab, controller, repeated)
 

@@ -215,7 +215,7 @@ def _with_new_binary(member: Member, upgrade: binary_upgrade.Upgrade, restart: C
     except RestartError as exc:
         raise RestartError(
             f"{error}.\nIt was rolled back to its previous binary, but {exc.message.rstrip('.')}.\nThe new binary may "
-            f"have converted its data. To replace that data, run {_rebuild_command(member)}"
+            f"have converted its data. Run {_rebuild_command(member)} to replace that data"
         ) from exc
     raise RestartError(f"{error}. It was rolled back to its previous binary.")
 

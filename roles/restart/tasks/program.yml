@@ -16,10 +16,14 @@
     preflight_binary_sha256: "{{ restart_sha256 }}"
 
 - name: Read from a download whether the new binary can poll the DA node
-  ansible.builtin.include_tasks:
-    file: "{{ item }}"
-  loop: [transfer.yml, compare.yml]
   when: restart_from_url and inventory_hostname == restart_test_host and not ansible_check_mode
+  block:
+    - name: Download the new binary
+      ansible.builtin.include_tasks:
+        file: transfer.yml
+    - name: Read the download
+      ansible.builtin.include_tasks:
+        file: compare.yml
 
 - name: Plan the upgrade
   evnode.sequencer_ha.decide:
