@@ -140,3 +140,13 @@ def test_a_guard_that_cannot_flush_the_store_is_a_missing_protection(
     guard_state.write_status(str(tmp_path), guard_state.GuardStatus("1.0.0+0", None, "I/O\x1berror"))
     assert list(host.missing()) == ["store-flush"]
     assert host.missing()["store-flush"].startswith("I/O error; check the disk")
+
+
+def test_a_leader_with_an_early_first_block_is_a_missing_protection(
+    host: Host, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    host.link()
+    monkeypatch.setattr(guard_state, "guard_directory", lambda _unit: str(tmp_path))
+    for name in (guard_state.EARLY_TERM, guard_state.PRODUCING_TERM):
+        guard_state.publish_height(str(tmp_path), name, 3)
+    assert "did not wait one block time" in host.missing()["guard-margin"]
