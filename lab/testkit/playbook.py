@@ -189,6 +189,9 @@ class Controller:
             "EVNODE_REPORT_DIR": str(self.reports),
             "TMPDIR": str(self.tmp),
         }
+        if os.environ.get("LAB_BYTECODE"):
+            self.environment["ANSIBLE_CALLBACK_PLUGINS"] = str(CHECKOUT / "lab" / "callbacks")
+            self.environment["LAB_MODULE_CACHE"] = str(CHECKOUT / "build" / "modules")
         self._number = 0
 
     def _inventory(self, settings: Mapping[str, object]) -> Path:
