@@ -212,11 +212,11 @@ def _with_new_binary(member: Member, upgrade: binary_upgrade.Upgrade, restart: C
     upgrade.undo()
     try:
         restart()
-    except RestartError as exc:
+    except RestartError as failure:
         raise RestartError(
-            f"{error}.\nIt was rolled back to its previous binary, but {exc.message.rstrip('.')}.\nThe new binary may "
-            f"have converted its data. Run {_rebuild_command(member)} to replace that data"
-        ) from exc
+            f"{error}.\nIt was rolled back to its previous binary, but {failure.message.rstrip('.')}.\nThe new binary "
+            f"may have converted its data. Run {_rebuild_command(member)} to replace that data"
+        ) from None
     raise RestartError(f"{error}. It was rolled back to its previous binary.")
 
 
