@@ -88,9 +88,8 @@ class ActionModule(ActionBase):
         node = backup_config.unit_profile(profile)
         node["application_flags"] = hide(node["application_flags"])
         # The next release may already be installed on a halted member.
-        node["binary_sha256"] = (self._task.args.get("halted_block") or {}).get("binary_sha256") or node[
-            "binary_sha256"
-        ]
+        if checksum := (self._task.args.get("halted_block") or {}).get("binary_sha256"):
+            node["binary_sha256"] = checksum
         manifest: Manifest = {
             "member": name,
             "cluster": profile["cluster"],

@@ -33,7 +33,7 @@ def has_new_binary(run: Run, name: str) -> bool:
 def _could_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
     """Return whether the binary that a member had before this run can poll. A new member gets the sequencer's."""
     profile = run.profiles.get(name)
-    if not profile or profile["mode"] != Mode.RAFT or not profile.get("binary_sha256"):
+    if not profile or not profile.get("binary_sha256") or profile["mode"] != Mode.RAFT:
         profile = run.find_sequencer_profile()
     # Without a reading of the binary, as in ``status``, a member's own record tells.
     return profile["can_poll_da"] if profile and profile.get("binary_sha256") else has_polled(on_disk)
