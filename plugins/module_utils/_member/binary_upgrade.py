@@ -7,7 +7,7 @@ Root replaces the file only if no other account can change any directory above i
 account that can.
 
 Until an upgrade is complete on all members, ``<binary>.before-<new checksum>`` is the binary that it has replaced. If
-another upgrade begins meanwhile, that file becomes ``<binary>.before``, because it is still the last good one.
+another upgrade begins meanwhile, that file becomes ``<binary>.evnode-ha-last-good``.
 """
 
 from __future__ import annotations
@@ -16,7 +16,6 @@ import contextlib
 import glob
 import mmap
 import os
-import re
 import typing as t
 
 from .._node.da_polling import can_poll
@@ -33,7 +32,7 @@ if t.TYPE_CHECKING:
     from .._types.upgrade import Binaries, KeptBinary
     from .member import Member
 
-_NEXT, _BEFORE = ".next", ".before"
+_NEXT, _BEFORE, _LAST_GOOD = ".next", ".before", ".evnode-ha-last-good"
 # Long enough to write a binary to a slow disk.
 _WRITE_TIMEOUT_S = 600
 
@@ -132,7 +131,7 @@ def read_binaries(member: Member) -> Binaries:
         is_due = installed != sha256
         last_good: KeptBinary | None = None
         if kept:
-            last_good = {"path": with_suffix(path, _BEFORE) if is_due else kept, "sha256": sha256_file(kept)}
+            last_good = {"path": with_suffix(path, _LAST_GOOD) if is_due else kept, "sha256": sha256_file(kept)}
         elif is_due:
             last_good = {"path": _backup_path(path, sha256), "sha256": installed}
         is_kept = last_good is not None and last_good["sha256"] == sha256
@@ -178,8 +177,9 @@ def _backup_path(path: TrustedPath, sha256: str) -> TrustedPath:
 
 def _list_backups(path: TrustedPath) -> list[TrustedPath]:
     """Return the previous binaries, oldest first. The operator may have files with similar names."""
-    suffixes = sorted(found[len(path) :] for found in glob.glob(f"{glob.escape(path)}{_BEFORE}*"))
-    return [with_suffix(path, suffix) for suffix in suffixes if re.fullmatch(r"\.before(-[0-9a-f]{12})?", suffix)]
+    patterns = (_LAST_GOOD, f"{_BEFORE}-{'[0-9a-f]' * 12}")
+    found = [name for pattern in patterns for name in sorted(glob.glob(glob.escape(path) + pattern))]
+    return [with_suffix(path, name[len(path) :]) for name in found]
 
 
 def _swap(path: TrustedPath, sha256: str) -> None:
@@ -189,7 +189,7 @@ def _swap(path: TrustedPath, sha256: str) -> None:
             "It was not installed. Find out what changed it, and run the playbook again"
         )
     if backups := _list_backups(path):
-        rename(backups[0], with_suffix(path, _BEFORE))
+        rename(backups[0], with_suffix(path, _LAST_GOOD))
         remove_files(backups[1:])
     before = _backup_path(path, sha256)
     try:

@@ -133,8 +133,9 @@ def test_a_new_binary_is_synced_before_it_is_renamed(host: Host, monkeypatch: py
     assert done[-1] == ("sync", host.directory.stat().st_ino)
 
 
-def test_the_announced_file_is_the_last_good_binary_until_the_upgrade_is_complete(host: Host) -> None:
-    (host.directory / "evnode.before-christmas").write_text("the operator's")
+@pytest.mark.parametrize("own", ["evnode.before", "evnode.before-christmas"])
+def test_the_announced_file_is_the_last_good_binary_until_the_upgrade_is_complete(host: Host, own: str) -> None:
+    (host.directory / own).write_text("the operator's")
     for content in (NEW, "another program", NEW):
         host.copy.write_text(content)
         sha256 = hashlib.sha256(content.encode()).hexdigest()
@@ -145,4 +146,4 @@ def test_the_announced_file_is_the_last_good_binary_until_the_upgrade_is_complet
         assert announced and announced == binary_upgrade.read_binaries(host.member)["last_good"]
         assert (host.directory / announced["path"]).read_text() == "the old program"
     host.upgrade().keep()
-    assert sorted(os.listdir(host.directory)) == ["evnode", "evnode.before-christmas"]
+    assert sorted(os.listdir(host.directory)) == ["evnode", own]

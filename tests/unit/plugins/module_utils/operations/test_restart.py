@@ -402,7 +402,7 @@ def interrupted_upgrade(restart, binaries):
 def test_a_failed_upgrade_restores_the_previous_binary_and_no_older_one(restart, binaries, interrupted_upgrade):
     with pytest.raises(RestartError, match="It was rolled back to its previous binary"):
         restart(Node([10, *DOWN, 10, 11]), **binaries.upload("third"))
-    assert binaries.installed() == {"evnode": "second", "evnode.before": "first"}
+    assert binaries.installed() == {"evnode": "second", "evnode.evnode-ha-last-good": "first"}
 
 
 @pytest.mark.parametrize("comes_up", [True, False])
