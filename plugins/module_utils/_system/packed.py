@@ -15,7 +15,7 @@ import typing as t
 import zipfile
 from collections.abc import Iterator
 
-RELEASE = "1.2.0"
+RELEASE = "1.3.0"
 """The version in galaxy.yml, which Ansible does not send to hosts."""
 
 
