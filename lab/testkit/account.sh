@@ -31,7 +31,7 @@ take_over() {
     for folder in "$HOME" "$home" "$home/config"; do
         [ -d "$folder" ] || continue
         for name in evnode.yaml signer.json passphrase node_key.json genesis.json evnode; do
-            for beside in ".$name.new" "$name.new" "$name.next" "$name.before"; do
+            for beside in ".$name.new" "$name.new" "$name.next" "$name.before" "$name.evnode-ha-last-good"; do
                 plant "$canary/one" "$folder/$beside"
             done
         done

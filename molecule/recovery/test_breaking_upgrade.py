@@ -100,7 +100,8 @@ def test_all_members_are_well(lab: Settings, controller: Controller) -> None:
     ledger = Ledger(lab)
     halt_and_back_up(controller, ledger)
     resume_with(controller, other_binary(controller), ledger)
-    assert not list(installed_binary(lab).parent.glob("*.before*"))
+    for previous in ("*.before-*", "*.evnode-ha-last-good"):
+        assert not list(installed_binary(lab).parent.glob(previous))
 
 
 def test_a_member_that_is_behind_catches_up_with_the_old_binary(lab: Settings, controller: Controller) -> None:
