@@ -62,7 +62,8 @@ def main(arguments: t.Sequence[str]) -> int:
         os.utime(config.directory)
         with watchdog.errors.catch("shutdown check"):
             shutdown_monitor.poll()
-        kill_check.poll()
+        if not log.is_unused:  # until then, a listener on the Raft port is a port test, which runs as root
+            kill_check.poll()
 
     watchdog.run_once("leader check", leader_check.poll)
     # These wait for the network or the disk, which must not delay the leader check.

@@ -77,12 +77,15 @@ class Host:
         os.chown(raft, CHAIN, CHAIN)
         (machine.root / "home/chain/data.store").mkdir()
 
-    def start(self) -> str:
-        """Boot, start the node and the guard, and return the node's PID."""
+    def start_units(self) -> None:
         self.machine.boot()
         assert self.machine.run("systemctl", "start", "chain.service") == ""
         self.machine.wait(lambda: self.log("node").endswith("\n"), "the node listens")
         assert self.machine.run("systemctl", "start", GUARD) == ""
+
+    def start(self) -> str:
+        """Boot, start the node and the guard, and return the node's PID."""
+        self.start_units()
         self.machine.wait(lambda: self.log("guard").endswith("\n"), "the guard has logged something")
         return self.log("node").strip()
 
@@ -134,6 +137,21 @@ def test_the_guard_alerts_if_the_node_runs_as_another_user(private_systemd: Priv
     host.start()
     assert host.log("guard").startswith("ALERT: Cannot find or signal the process that listens on Raft port 5001")
     assert "cannot_kill" in private_systemd.run("ls", "/run/evnode-guard-chain")
+
+
+def test_a_port_test_before_the_cutover_raises_no_alert(private_systemd: PrivateSystemd) -> None:
+    """Preflight listens on the Raft port as root, and an interrupted migration has left the guard running."""
+    machine, heartbeats = private_systemd, set()
+    host = Host(machine, f"ExecStart={START}\n", "chain")
+    (machine.root / "home/chain/raft/raft-log.db").write_bytes(log_of([entry(5, term=1)]))
+    host.start_units()
+
+    def has_polled() -> bool:
+        heartbeats.add(machine.run("stat", "--format=%y", "/run/evnode-guard-chain"))
+        return len(heartbeats) > 8
+
+    machine.wait(has_polled, "the guard has checked the port several times")
+    assert "cannot_kill" not in machine.run("ls", "/run/evnode-guard-chain")
 
 
 def test_a_hung_guard_is_restarted_with_its_record_and_without_the_node(private_systemd: PrivateSystemd) -> None:
