@@ -50,9 +50,9 @@ argument_specs:
         type: bool
         default: true
       evnode_self_repair:
-        description: Whether a member whose DA-included height is frozen restarts its node, and a leader that is frozen
-          or cannot publish transfers leadership. Members take turns, and act only while all are in sync. A reth that
-          the collection manages also has an abandoned block removed. The setting has no
+        description: Whether a member whose DA-included height is frozen restarts its node, and a leader that is frozen,
+          cannot publish or does not answer clients transfers leadership. Members take turns, and act only while all are in sync.
+          A reth that the collection manages also has an abandoned block removed. The setting has no
           effect with forced inclusion. C(migrate) applies it without a restart. If unset, a cluster keeps its installed value.
         type: bool
         default: false
