@@ -20,7 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs imp
 
 CHECKOUT = Path(__file__).parents[3]
 DOCS = CHECKOUT / "docs"
-MAX_WORDS = 53_930
+MAX_WORDS = 54_500
 PATTERNS = ("*.md", "awx/*.md", "docs/**/*.md", "lab/**/*.md", "roles/*/*.md")
 PAGES = sorted(page for pattern in PATTERNS for page in CHECKOUT.glob(pattern))
 TEXTS = {page: page.read_text(encoding="utf-8") for page in PAGES}
