@@ -14,8 +14,6 @@ from lab.testkit import container
 
 PACKAGES = f"haproxy nginx-light {container.DOCKER_PACKAGES}"
 HOST_PORT, CONTAINER_PORT = 443, 8443
-DATA_DIRECTORIES = ("var/lib/containerd", "var/lib/docker", "var/lib/nginx")
-"""Where the front ends create files by themselves, relative to `/`."""
 _EXAMPLE_PORT = 9090
 
 _CERTIFICATE = """

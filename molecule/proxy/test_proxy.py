@@ -78,7 +78,7 @@ def first_state(lab):
     if NGINX_PORTS:
         front_ends.start_on_host(lab.hosts[0])
         front_ends.start_in_container(lab, lab.hosts[0])
-    return read_footprint(lab), Baseline(lab, ignore=front_ends.DATA_DIRECTORIES)
+    return read_footprint(lab), Baseline(lab)
 
 
 @pytest.fixture(scope="module", autouse=True)
