@@ -190,7 +190,7 @@ sanity: $(VENV)/.ready ## run ansible-test sanity on a copy of the tree
 	.ci/sanity $(CURDIR)/$(BIN)/python
 
 # The target that waits the most starts first.
-UNITS := unit-systemd unit-target unit-controller unit-oldest unit-next model unit-integration
+UNITS := unit-systemd unit-target unit-controller unit-oldest unit-next model unit-integration unit-standin
 PYTEST := -m pytest -q -p no:cacheprovider --continue-on-collection-errors
 # These tests boot containers and mostly wait, which leaves the CPU to other targets.
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*/*_in_systemd.py)
@@ -237,6 +237,10 @@ unit-target:
 	    echo "--- $$($(TARGET)/bin/python --version), what runs on members"
 	    $(TARGET)/bin/python $(PYTEST) tests/unit/plugins/module_utils $(addprefix --ignore=,$(IN_SYSTEMD))
 	fi
+
+.PHONY: unit-standin
+unit-standin:
+	$(GO) -C lab/standin test -timeout 2m ./...
 
 .PHONY: unit-integration
 unit-integration:

@@ -238,6 +238,9 @@ func (r *Role) Recover(agreed *raftnode.BlockState) error {
 	if len(agreed.Block) == 0 {
 		return errors.New("unmarshal header: signed header's Header is nil")
 	}
+	// The follower may be executing the same block. ev-node takes no lock, but retries an execution that fails.
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	state, err := r.env.state()
 	if err != nil {
 		return err
