@@ -9,8 +9,11 @@ the operator's client admits no peers at first, and the joiners inherit that.
 
 from __future__ import annotations
 
+import os
 import re
 import secrets
+import signal
+import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -267,6 +270,54 @@ def test_leader_with_hung_client_transfers_leadership(
     evm.wait_for_equal_heads(lab)
     assert history.cluster_problems(lab, migration.n, migration.hash) == []
     note(f"client of the leader frozen: {history.max_block_gap_s(lab, others[0], begin):.1f} s without a block")
+
+
+def count_log_lines(lab: Settings, pattern: str) -> int:
+    command = ["journalctl", "--quiet", "--output=cat", f"--unit={lab.layout.unit}", f"--grep={pattern}"]
+    return sum(len(machine.execute(host, command, check=False).stdout.splitlines()) for host in lab.hosts)
+
+
+def send_signal(pids: set[int], number: signal.Signals) -> None:
+    """Without systemctl, which can take longer than a block time."""
+    for pid in pids:
+        os.kill(pid, number)
+
+
+def elect_during_execution(lab: Settings, head_start: int) -> bool:
+    """Stop the leader while the followers execute its last block. Return whether the winner lacked that block."""
+    leader = power.wait_for_leader(lab)
+    followers = [host for host in lab.hosts if host != leader]
+    clients = {pid for host in followers for pid in machine.pids(host, f"{execution.UNIT}.service")}
+    before = count_log_lines(lab, "became leader but not synced")
+    send_signal(clients, signal.SIGSTOP)
+    try:
+        history.wait_for_height(lab, (history.height(lab, followers[0]) or 0) + 1, [leader])
+        # Like overloaded clients. After one pause, the winner's two executions would run in step, and both succeed.
+        for step in range(40):
+            if step == head_start:
+                send_signal(machine.pids(leader, f"{lab.layout.unit}.service"), signal.SIGTERM)
+            send_signal(clients, signal.SIGCONT)
+            time.sleep(0.001)
+            send_signal(clients, signal.SIGSTOP)
+            time.sleep(0.04)
+    finally:
+        send_signal(clients, signal.SIGCONT)
+    power.wait_for_leader(lab)
+    return count_log_lines(lab, "became leader but not synced") > before
+
+
+def test_member_that_is_elected_while_it_executes_a_block_recovers(
+    lab: Settings, migration: Migration, note: Callable[[str], None]
+) -> None:
+    begin = history.height(lab, power.wait_for_leader(lab)) or 0
+    failures = count_log_lines(lab, "recovery failed")
+    recoveries = sum(elect_during_execution(lab, head_start) for head_start in [*range(6)] * 2)
+    assert recoveries > 0
+    evm.wait_for_equal_heads(lab)
+    assert history.cluster_problems(lab, migration.n, migration.hash) == []
+    gap = history.max_block_gap_s(lab, lab.hosts[0], begin)
+    note(f"{recoveries} elections during an execution: up to {gap:.1f} s without a block")
+    assert count_log_lines(lab, "recovery failed") == failures
 
 
 def test_node_and_client_roll_back_together(
