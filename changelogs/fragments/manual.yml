@@ -4,3 +4,5 @@ minor_changes:
 bugfixes:
   - The steps for upgrading the collection and for starting stopped members warn that ``migrate`` starts a migration on a chain that was rolled back.
   - The manual states that replacing one of three pruning members interrupts block production.
+known_issues:
+  - With geth on a busy host, ev-node can stall for 10 s or exit with ``failed to get block at height``, also as a single sequencer.
