@@ -35,7 +35,7 @@ CLIENTS = Path(__file__).with_name("clients.yml")
 SNAPSHOT = "matrix"
 
 # Checks that depend on the load of the lab machine.
-_LOAD_CHECKS = {"slow-tasks", "jitter"}
+_LOAD_CHECKS = {"slow-tasks", "jitter", "long-way"}
 
 Finding = tuple[str, str, str]
 

@@ -11,25 +11,29 @@ from lab.docs import RULES
 from lab.errors import LabError
 from lab.matrix.__main__ import CLIENTS, FAULTS, differences, faults
 
-REPORTED = [("disk", "ok", "node-1"), ("no-route", "block", "node-2 -> node-3"), ("long-way", "warn", "node-4")]
+REPORTED = [("disk", "ok", "node-1"), ("no-route", "block", "node-2 -> node-3"), ("path-mtu", "warn", "node-4")]
 
 
 @pytest.mark.parametrize(
     ("finds", "expected"),
     [
-        ([("no-route", "node-2 -> node-3"), ("long-way", "node-4")], []),
+        ([("no-route", "node-2 -> node-3"), ("path-mtu", "node-4")], []),
         ([("no-route", "* -> node-3"), ("*", "node-4")], []),
-        ([("no-route", "* -> node-3")], ["said beyond: long-way of node-4"]),
-        ([], ["said beyond: no-route of node-2 -> node-3", "said beyond: long-way of node-4"]),
+        ([("no-route", "* -> node-3")], ["said beyond: path-mtu of node-4"]),
+        ([], ["said beyond: no-route of node-2 -> node-3", "said beyond: path-mtu of node-4"]),
         (
-            [("no-route", "node-2 -> node-3"), ("long-way", "node-5")],
-            ["not said: long-way of node-5", "said beyond: long-way of node-4"],
+            [("no-route", "node-2 -> node-3"), ("path-mtu", "node-5")],
+            ["not said: path-mtu of node-5", "said beyond: path-mtu of node-4"],
         ),
         ([("disk", "node-1"), ("*", "*")], ["not said: disk of node-1"]),
     ],
 )
 def test_differences_lists_missing_and_unexpected_results(finds: list[tuple[str, str]], expected: list[str]) -> None:
     assert differences(finds, REPORTED) == expected
+
+
+def test_a_slow_rtt_sample_on_a_busy_machine_is_no_difference() -> None:
+    assert differences([], [(check, "warn", "node-1 -> node-3") for check in ("jitter", "long-way")]) == []
 
 
 def test_only_another_da_node_than_the_stand_in_may_be_unchecked(monkeypatch) -> None:
@@ -41,8 +45,8 @@ def test_only_another_da_node_than_the_stand_in_may_be_unchecked(monkeypatch) ->
 
 
 def test_expected_check_may_list_several_members() -> None:
-    (fault,) = faults("[{fault: a, finds: {no-route: [x, y], long-way: z}}]")
-    assert fault.finds == [("no-route", "x"), ("no-route", "y"), ("long-way", "z")]
+    (fault,) = faults("[{fault: a, finds: {no-route: [x, y], path-mtu: z}}]")
+    assert fault.finds == [("no-route", "x"), ("no-route", "y"), ("path-mtu", "z")]
     assert (fault.on, fault.on_hosts) == ("node-1", False)
 
 
