@@ -13,8 +13,9 @@ from __future__ import annotations
 import time
 import typing as t
 
-from .._node.da_blobs import read_blobs, read_head
+from .._node.da_blobs import data_height, header_height, read_blobs, read_head
 from .._node.da_client import DaSettings
+from .._node.da_position import MARGIN
 from .._node.da_progress import read_progress
 from .._node.rpc import NodeClient
 from .._system import systemd
@@ -26,6 +27,8 @@ _REQUESTS_PER_HEIGHT = 8
 _MAX_SLOWDOWN = 10
 """The limit for the read, as a multiple of the time in which the gap arose."""
 _REQUEST_TIMEOUT_S = 5.0
+_SCAN_TIMEOUT_S = 2.0
+"""The search for the next block must not make a self-repair miss its turn."""
 
 
 class Gap(t.NamedTuple):
@@ -40,8 +43,14 @@ class Gap(t.NamedTuple):
 
     def is_being_read(self, uptime_s: float) -> bool:
         """A height that has advanced to a block from after the node's start has no gap ahead of it."""
-        read_s = self.heights * max(_MIN_READ_S, _REQUESTS_PER_HEIGHT * self.request_s)
-        return uptime_s < min(read_s, _MAX_SLOWDOWN * (self.age_s - uptime_s))
+        stopped_s = self.age_s - uptime_s
+        # Later heights are not part of the gap. With them, the estimate could grow faster than the uptime.
+        heights = self.heights * stopped_s / self.age_s
+        return uptime_s < min(_estimate_read_s(heights, self.request_s), _MAX_SLOWDOWN * stopped_s)
+
+
+def _estimate_read_s(heights: float, request_s: float) -> float:
+    return heights * max(_MIN_READ_S, _REQUESTS_PER_HEIGHT * request_s)
 
 
 def read_uptime_s(unit: str) -> float:
@@ -64,4 +73,27 @@ def is_reading_gap(node: NodeClient, settings: DaSettings, uptime_s: float, cloc
         began_at = clock.monotonic()
         read_blobs(settings, namespace, da_height, timeout=_REQUEST_TIMEOUT_S)
         slowest_s = max(slowest_s, clock.monotonic() - began_at)
-    return Gap(head - position, age_s, slowest_s).is_being_read(uptime_s)
+    if not Gap(head - position, age_s, slowest_s).is_being_read(uptime_s):
+        return False
+    # There is no gap if the other members went on publishing. The node starts one margin before its position.
+    if uptime_s < _estimate_read_s(2 * MARGIN, slowest_s):
+        return True
+    nearby = range(position, min(position + MARGIN, head) + 1)
+    return not _is_published(node, settings, progress["included"] + 1, nearby, clock)
+
+
+def _is_published(node: NodeClient, settings: DaSettings, block: int, da_heights: range, clock: Clock) -> bool:
+    """Return whether these DA heights complete a block. A later block counts too, because submissions are in order."""
+    chain_id, namespaces = node.state()["chain_id"], node.namespaces()
+    missing = {header_height: namespaces["header"]}
+    if node.block(block)["txs"]:
+        missing[data_height] = namespaces["data"] or namespaces["header"]
+    deadline = clock.monotonic() + _SCAN_TIMEOUT_S
+    for da_height in da_heights:
+        for height_of, namespace in list(missing.items()):
+            blobs = read_blobs(settings, namespace, da_height, timeout=_REQUEST_TIMEOUT_S)
+            if any(height_of(blob, chain_id) >= block for blob in blobs):
+                del missing[height_of]
+        if not missing or clock.monotonic() > deadline:
+            break
+    return not missing

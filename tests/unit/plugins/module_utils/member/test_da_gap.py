@@ -6,9 +6,14 @@
 
 from __future__ import annotations
 
+import base64
+import time
+
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.da_gap import Gap
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.da_gap import Gap, is_reading_gap
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
+from tests.unit.plugins.module_utils.node.test_da_position import NEXT, FrozenNode, blob
 
 HOUR = 3600
 
@@ -27,3 +32,61 @@ HOUR = 3600
 def test_the_time_for_a_gap(stopped_s: int, uptime_s: int, request_s: float, is_reading: bool) -> None:
     age_s = stopped_s + uptime_s
     assert Gap(age_s // 6, age_s, request_s).is_being_read(uptime_s) is is_reading
+
+
+@pytest.mark.parametrize(("uptime_s", "is_reading"), [(90, True), (130, False), (600, False)])
+def test_the_gap_does_not_grow_after_the_start(uptime_s, is_reading):
+    age_s = 80 + uptime_s
+    assert Gap(3 * age_s, age_s, 0.01).is_being_read(uptime_s) is is_reading
+
+
+class Follower(FrozenNode):
+    """It was stopped for a day."""
+
+    txs = (b"tx",)
+
+    def raft_node(self):
+        return {"is_leader": False}
+
+    def block(self, height):
+        return {"time_ns": (time.time() - 24 * HOUR) * 1e9, "txs": self.txs}
+
+
+@pytest.fixture(name="serve")
+def fixture_serve(monkeypatch, fake_clock):
+    def serve(blocks, request_s=0.01):
+        def call(_settings, method, *params, **_options):
+            if method == "header.NetworkHead":
+                return {"header": {"height": 100 + 24 * HOUR // 6}}
+            fake_clock.sleep(request_s)
+            kind = base64.b64decode(params[1][0]).decode()
+            return [blob(kind, blocks.get((kind, params[0]), NEXT - 1)), blob(kind, chain_id=b"other")]
+
+        monkeypatch.setattr(da_client, "call", call)
+
+    return serve
+
+
+@pytest.mark.parametrize(
+    ("blocks", "txs", "uptime_s", "is_reading"),
+    [
+        pytest.param({("h", 100): NEXT, ("d", 101): NEXT}, [b"tx"], 90, False, id="the chain went on"),
+        pytest.param({("h", 100): NEXT, ("d", 101): NEXT}, [b"tx"], 10, True, id="just started"),
+        pytest.param({("h", 103): NEXT + 4, ("d", 101): NEXT}, [b"tx"], 90, False, id="header before the position"),
+        pytest.param({("h", 101): NEXT}, [], 90, False, id="an empty block"),
+        pytest.param({("h", 101): NEXT}, [b"tx"], 90, True, id="data after the halt"),
+        pytest.param({("d", 101): NEXT}, [b"tx"], 90, True, id="header after the halt"),
+        pytest.param({}, [], 90, True, id="a halt"),
+    ],
+)
+def test_there_is_a_gap_only_if_the_next_block_is_far_away(serve, fake_clock, blocks, txs, uptime_s, is_reading):
+    serve(blocks)
+    node = Follower()
+    node.txs = txs
+    assert is_reading_gap(node, da_client.DaSettings(""), uptime_s, fake_clock) is is_reading
+
+
+def test_the_search_for_the_next_block_has_a_timeout(serve, fake_clock):
+    serve({}, request_s=0.5)
+    assert is_reading_gap(Follower(), da_client.DaSettings(""), HOUR, fake_clock)
+    assert fake_clock.now == 4
