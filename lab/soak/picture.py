@@ -18,9 +18,9 @@ def draw(record: Record, title: str, path: Path) -> None:
     def minutes(times: Iterable[float]) -> list[float]:
         return [(at - record.events[0].began_at) / 60 for at in times]
 
-    figure = Figure(figsize=(12, 7), layout="constrained")
+    figure = Figure(figsize=(12, 9), layout="constrained")
     figure.suptitle(title)
-    blocks, latency, faults, alerts = figure.subplots(4, sharex=True)
+    blocks, latency, faults, alerts = figure.subplots(4, sharex=True, height_ratios=(1, 1, 2, 1))
     intervals = [after - before for before, after in itertools.pairwise(record.block_times)]
     blocks.semilogy(minutes(record.block_times[:-1]), intervals, linewidth=0.6)
     blocks.set_ylabel("Block interval (s)")
