@@ -16,3 +16,5 @@ bugfixes:
     Runs and self-repair no longer transfer leadership to a member that would have no quorum. ``lead`` and self-repair also refuse
     one that cannot serve clients.
   - Self-repair stops restarting a member whose DA-included height freezes again after each restart.
+  - On a busy host, self-repair is less likely to transfer leadership in the middle of a block, which left an abandoned block
+    in the former leader's execution client.

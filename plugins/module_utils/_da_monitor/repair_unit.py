@@ -102,6 +102,8 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
                 clock,
                 max_wait_s=spare_blocks * member.block_time_s,
                 last_check=lambda: _require_turn(config, request, node, clock),
+                # Unlike a run, this unit cannot remove an abandoned block from every execution client.
+                skips_slow_blocks=bool(member.profile.get("execution")),
             )
         # A former leader exits, and may hang. This also skips the restart delay.
         systemd.reset_failed(member.service)

@@ -7,7 +7,9 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import math
+import time
 import typing as t
 
 from .._node.raft_probe import RaftProbeError, query_member, trigger_election
@@ -28,6 +30,8 @@ _DA_WINDOW_TIMEOUT_S = 8.0
 """The client ports are closed meanwhile, and a leader that submits without a pause leaves no window."""
 _DA_WINDOW_MAX_BLOCK_TIME_S = 2.0
 """With slower blocks, that wait, the drain and the election could take longer than the proxy holds requests."""
+_FAST_BLOCK_TIMEOUT_S = 2.5
+"""All blocks may be slow, and self-repair has to stop the node before the next member's turn."""
 
 
 class TransferError(HaError):
@@ -41,6 +45,7 @@ def elect_successor(
     *,
     max_wait_s: float = _DA_WINDOW_TIMEOUT_S,
     last_check: t.Callable[[], object] = lambda: None,
+    skips_slow_blocks: bool = False,
 ) -> int:
     """Trigger an election on the successor, and return the last Raft index before it.
 
@@ -50,6 +55,9 @@ def elect_successor(
 
     It first waits up to ``max_wait_s`` for a block after which the successor has read all DA submissions.
     ``last_check`` runs after that wait, and can cancel the transfer by raising.
+
+    The leader starts a block one block time after the start of the previous one, so a slow block leaves little time.
+    ``skips_slow_blocks`` waits briefly for a fast one, even if that misses the gap between DA submissions.
     """
     address = next(other["raft_address"] for other in member.others if other["name"] == member.successor)
     journal.append(member.journal, member.run, "relieving", {"successor": member.successor})
@@ -59,6 +67,7 @@ def elect_successor(
     # Every binary waits until the last block is a block time old, which would hide a new one that waits no longer.
     min_age_s = block_time_s / 4 if member.program_sha256 else 0.0
     window = DaWindow(node, block_time_s, float(member.profile.get("da_block_time_s") or 0))
+    read_timestamp = functools.lru_cache(maxsize=1)(lambda height: node.block(height)["time_ns"] / 1e9)
 
     def is_idle() -> bool:
         return clock.monotonic() - max(grown_at, began_at) > _IDLE_BLOCK_TIMES * block_time_s
@@ -72,22 +81,26 @@ def elect_successor(
         lag = index - query_member(address).last_index
         return lag <= 0 and (is_idle() or min_age_s <= now - grown_at < block_time_s / 2)
 
+    def can_elect_early() -> bool:
+        # This host's clock has set the timestamp.
+        return can_elect_now() and (is_idle() or read_timestamp(height) + block_time_s / 2 > time.time())
+
+    def wait_for(condition: t.Callable[[], bool], timeout: float) -> bool:
+        return wait_until(condition, bool, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock).ok
+
     try:
-        wait_until(
+        wait_for(
             lambda: can_elect_now() and (is_idle() or window.is_open(height)),
-            bool,
             timeout=min(max_wait_s, _DA_WINDOW_TIMEOUT_S if block_time_s <= _DA_WINDOW_MAX_BLOCK_TIME_S else 0),
-            interval=_POLL_INTERVAL_S,
-            clock=clock,
         )
+        polled_at = clock.monotonic()
         last_check()
-        wait_until(
-            can_elect_now,
-            bool,
-            timeout=2 * _IDLE_BLOCK_TIMES * block_time_s + 2,
-            interval=_POLL_INTERVAL_S,
-            clock=clock,
-        )
+        if clock.monotonic() - polled_at > block_time_s / 2 and node.state()["height"] != height:
+            height, began_at = 0, clock.monotonic()  # a block from the meantime may be old
+        if not (skips_slow_blocks and wait_for(can_elect_early, _FAST_BLOCK_TIMEOUT_S)):
+            if skips_slow_blocks and not is_idle():
+                grown_at, began_at = -math.inf, clock.monotonic()  # the best moment left is right after the next block
+            wait_for(can_elect_now, 2 * _IDLE_BLOCK_TIMES * block_time_s + 2)
         if lag > 0:
             raise TransferError(
                 f"Cannot transfer leadership to {member.successor}: its Raft log is {lag} entries behind. "

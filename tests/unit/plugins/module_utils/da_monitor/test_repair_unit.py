@@ -43,10 +43,12 @@ class Host(FakeCluster):
         finally:
             self.steps.append("open")
 
-    def elect(self, member: t.Any, *_arguments: object, max_wait_s: float, last_check: t.Callable[[], None]) -> None:
+    def elect(
+        self, member: t.Any, *_rest: object, max_wait_s: float, last_check: t.Any, skips_slow_blocks: bool
+    ) -> None:
         self.clock.sleep(max_wait_s)
         last_check()
-        self.steps.append(f"elect {member.successor}")
+        self.steps.append(f"elect {member.successor}" + " after a fast block" * skips_slow_blocks)
 
     def restart(self, _service: str) -> None:
         self.steps.append("restart" if lock.read(self.lock).get("is_repair") else "restart without the lock")
@@ -96,6 +98,12 @@ def test_a_leader_drains_and_hands_over_before_its_restart(host: Host) -> None:
     host.leader = "node-2"
     assert host.handle() == [], "a leader is never just restarted"
     assert host.handle(successor="node-3") == ["close", "elect node-3", "restart", "open"]
+
+
+def test_an_evm_leader_avoids_an_abandoned_block(host: Host) -> None:
+    host.leader = "node-2"
+    config = CONFIG._replace(profile={**CONFIG.profile, "execution": {"eth_url": "http://127.0.0.1:1"}})
+    assert "elect node-3 after a fast block" in host.handle(config, successor="node-3")
 
 
 @pytest.mark.parametrize("event", ["a member stops", "the turn ends"])
