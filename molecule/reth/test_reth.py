@@ -13,7 +13,7 @@ import pytest
 
 from lab import execution, fleet, machine
 from lab.errors import LabError
-from lab.soak.faults import FAULTS
+from lab.soak.faults import FAULTS, Target
 from lab.testkit import abandoned_block, evm, halt, history, power, recovery
 from lab.testkit.clients import Client
 from lab.testkit.ledger import Ledger
@@ -160,7 +160,7 @@ def test_leader_failure(cluster, controller, note, number):
     with Client(cluster, others[0], RATE) as client:
         time.sleep(2 + number / 10)
         failed_at, repair = time.time(), ""
-        with FAULTS[kind].inject(cluster, leader):
+        with FAULTS[kind].inject(Target(cluster, cluster.hosts, leader, victim=leader, other=others[0])):
             if kind == "partition":
                 power.wait_for_leader(cluster, others)
         try:
