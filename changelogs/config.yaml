@@ -22,3 +22,5 @@ sections:
   - [known_issues, Known Issues]
 trivial_section_name: trivial
 use_fqcn: true
+# Otherwise a release copies ignored files too, such as the hosts of a lab.
+vcs: auto
