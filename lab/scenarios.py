@@ -36,7 +36,10 @@ _EVM = ("adopt", "evm", "large_data")
 # What CI runs. The others have to be named, or need --extended.
 REGULAR = ("gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
 # The variables that change what a scenario tests.
-_VARIABLES = ("EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION")
+_VARIABLES = (
+    "EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION",
+    "PYTEST_ADDOPTS",
+)  # fmt: skip
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
     "recovery", "large_data", "adopt", "running", "evm", "chaos", "ports", "proxy", "released", "migrate", "settings",

@@ -114,6 +114,13 @@ def test_an_edit_to_one_scenario_repeats_only_that_one(run, tmp_path):
         assert run("--extended") == (0, repeated)
 
 
+def test_a_run_of_selected_cases_does_not_count_for_the_whole_scenario(run, monkeypatch):
+    monkeypatch.setenv("PYTEST_ADDOPTS", "-k one_case")
+    run("--extended")
+    monkeypatch.delenv("PYTEST_ADDOPTS")
+    assert run("--extended") == (0, KNOWN)
+
+
 def test_a_skipped_scenario_has_not_passed(run):
     assert run("--extended", gates="skipped") == (0, KNOWN)
     assert run("--extended") == (0, ["gates"])
