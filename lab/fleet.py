@@ -26,6 +26,8 @@ from lab.settings import LOGIN_USER, MAX_HOSTS, Host, Settings
 from lab.shell import run, wait_for
 
 BOOT_TIMEOUT_S = 60.0
+# An interrupted run removes a lab both from its main thread and from the scenario's thread.
+_DOWN_LOCK = threading.Lock()
 
 _T = TypeVar("_T")
 
@@ -195,15 +197,16 @@ def down(lab: Settings) -> None:
 
     The parent directories of all labs stay, because another lab may be creating its own directory there right now.
     """
-    _close_ssh(lab)
-    for record in lab.run_dir.glob("*.pid.json"):
-        processes.terminate(record, soft=5)
-    run_on_each(lab.all_hosts, machine.power_cut)
-    network.destroy(lab)
-    for path in (lab.state, lab.run_dir):
-        shutil.rmtree(path, ignore_errors=True)
-        if path.exists():
-            raise LabError(f"{path} could not be removed")
+    with _DOWN_LOCK:
+        _close_ssh(lab)
+        for record in lab.run_dir.glob("*.pid.json"):
+            processes.terminate(record, soft=5)
+        run_on_each(lab.all_hosts, machine.power_cut)
+        network.destroy(lab)
+        for path in (lab.state, lab.run_dir):
+            shutil.rmtree(path, ignore_errors=True)
+            if path.exists():
+                raise LabError(f"{path} could not be removed")
 
 
 @contextlib.contextmanager

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import subprocess
 import sys
+import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -45,3 +47,19 @@ def test_a_lab_is_removed_once_its_run_is_dead(tmp_path, monkeypatch):
         assert removed == [old]
     assert removed == [old, new] and not list(tmp_path.iterdir())
     wait_for("the playbook's exit", lambda: processes.start_time(playbook) and "running", timeout=60)
+
+
+def test_two_threads_do_not_remove_a_lab_at_once(tmp_path, monkeypatch):
+    events = []
+
+    def destroy(_lab):
+        events.append("begin")
+        time.sleep(0.2)
+        events.append("end")
+
+    monkeypatch.setattr(fleet.network, "destroy", destroy)
+    monkeypatch.setattr(fleet.machine, "power_cut", lambda _host: None)
+    lab = from_environment({"LAB_NAME": "unused", "LAB_INDEX": "4"}, tmp_path)
+    with ThreadPoolExecutor(2) as pool:
+        list(pool.map(fleet.down, [lab, lab]))
+    assert events == ["begin", "end", "begin", "end"]
