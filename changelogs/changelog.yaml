@@ -456,3 +456,192 @@ releases:
       name: probe_ports
       namespace: ''
     release_date: '2026-12-31'
+  1.3.0:
+    changes:
+      bugfixes:
+      - A ``da.address`` with ``?token=`` and no ``da.auth_token`` works again, without
+        DA polling. If a DA node rejects the user name that selects polling, the remedy
+        names ``evnode_da_polling``.
+      - A ``reth stage unwind`` that fails halfway is reported with its last output,
+        instead of being recorded as a success. The values of the client's environment
+        variables are masked in that output.
+      - A binary that was moved aside, or whose symbolic link was switched, counts
+        as replaced. Self-repair used to start the new one.
+      - A leader that differs only in the Raft timeouts and peers that the collection
+        sets, as after every migration, is no longer reported as ``restart-pending``.
+      - A member that is being rebuilt is halted, compared and upgraded with the others.
+      - A migration no longer restarts the leader's watch service, which held clients
+        a second time.
+      - A missing or renamed Raft log no longer counts as a log without blocks in
+        a rollback, a halt, ``status`` and the guard. A log with other buckets, and
+        a snapshot with an unknown name, are reported as unreadable too.
+      - A restore no longer takes headers in an unknown format, such as compressed
+        ones, for the absence of later blocks. It refuses if it cannot read the node's
+        newest included header, and prints the number of other unreadable blobs.
+      - A rollback refuses unequal binaries before it transfers leadership. It also
+        refuses a target with an orphaned block, unless it is forced, block production
+        has stopped, or all members have one.
+      - A second failed upgrade no longer deletes the last good binary.
+      - After a long halt, self-repair and ``status`` give a follower time to read
+        the DA heights that have passed.
+      - After a release has failed to start, ``resume`` returns to the previous binary
+        although a halted member is unreachable.
+      - Alerts notice faults that come and go. A member in a crash loop raises ``EvnodeMemberDown``,
+        and counts as failed for ``EvnodeNoMargin`` and ``EvnodeNoQuorum``. Most tickets
+        fire a minute later than before, and most alerts resolve a minute later. Pages
+        are not delayed. Reload Prometheus after the next run has written the rules.
+      - An RPC response in an unknown format is an error, instead of reading as a
+        follower, an empty block or a missing key.
+      - An abandoned block is also removed if the client's unit refers to its own
+        name, as with ``%i``, or passes ``--storage.v2`` without a value.
+      - An upgrade no longer deletes the operator's own files whose names begin with
+        ``<binary>.before``.
+      - An upgrade noticed a new format of Raft entries only at the last member, and
+        then refused the previous binary.
+      - Corrected result - an unset ``evnode_client_proxy``, ``evnode_proxy_ports``,
+        ``evnode_self_repair`` or ``evnode_watch_port`` keeps its installed value,
+        and a warning names the value that removes it. A run without its ``group_vars``
+        used to remove the proxy, so that followers lost transactions.
+      - Corrected result - the health is ``degraded``, with the reason ``not-installed``,
+        if the inventory asks for the client proxy, self-repair or a watch port that
+        is absent, and that ``migrate`` could install.
+      - DA polling follows the binary that a member will run. An upgrade from ev-node
+        1.1.1 left it off, which froze the DA-included heights, and a downgrade left
+        it on.
+      - DA polling is not turned on if a proxy in front of the DA node refuses large
+        requests, as nginx does by default, because a backlog over the limit was never
+        published. ``preflight`` and ``restart`` test this, and warn with ``da-request-size``.
+        A member that already polls keeps polling, so run ``preflight`` on a cluster
+        that 1.2.0 has migrated or restarted. ``restart`` turns polling on only if
+        the test passes.
+      - If an ev-node release changes the header hash, ``verify`` reports ``history-unread``.
+        Before, the check for orphaned blocks stopped silently, or reported false
+        forks.
+      - Metrics keep the label ``chain_id`` while the node is down.
+      - On a busy host, self-repair is less likely to transfer leadership in the middle
+        of a block, which left an abandoned block in the former leader's execution
+        client.
+      - One member with a read-only disk no longer keeps ``halt`` from stopping the
+        chain. It is stopped too, and counts as having missed the halt.
+      - Runs and self-repair no longer transfer leadership to a member that would
+        have no quorum. ``lead`` and self-repair also refuse one that cannot serve
+        clients.
+      - Self-repair stops restarting a member whose DA-included height freezes again
+        after each restart.
+      - The HTML report no longer shows how many blocks a member is behind. It compared
+        heights from different moments.
+      - The ``resume`` playbook keeps the previous binary until the guards have read
+        the new leader's Raft entries.
+      - The guard is started before the cutover. A run that ended before ``finalize``
+        left a cluster that could sign a height twice, and that did not replace a
+        stalled leader.
+      - The manual states that replacing one of three pruning members interrupts block
+        production.
+      - The setting ``evnode_program_sha256`` is also checked for a file on the controller.
+      - The steps for upgrading the collection and for starting stopped members warn
+        that ``migrate`` starts a migration on a chain that was rolled back.
+      - While no block is produced, the guard kills a former leader that hangs in
+        its shutdown after 3 s instead of 45 s.
+      - With self-repair, a frozen DA-included height asks for the operator only after
+        ten minutes.
+      - '``/leader`` returns 200 only after a new leader''s first block. A leader
+        that stalled after its election accepted the held requests, and lost them.'
+      known_issues:
+      - With DA polling, each ``da.address`` must lead to one DA node. Behind a load
+        balancer, followers stop reading the DA layer.
+      - With geth on a busy host, ev-node can stall for 10 s or exit with ``failed
+        to get block at height``, also as a single sequencer.
+      minor_changes:
+      - A rollback prints its target and its expected downtime before it stops anything.
+      - After a rollback, ``remove`` with ``evnode_uninstall=true`` also removes the
+        proxy, the services and the collection's accounts from the sequencer's host.
+      - Corrected result - ``rebuild`` refuses a member whose binary no member in
+        sync has.
+      - Corrected result - with a changed binary or chain file, ``resume`` refuses
+        block stores that are known to differ, and prints how to let them catch up.
+        A member that was behind used to execute old blocks by the new rules. ``evnode_resume_accept_lag``
+        overrides this. A halt that 1.2.0 recorded resumes with a warning.
+      - Each entry of ``missing_protections``, in the JSON report and in the result
+        of ``node_status_info``, has the new key ``command`` with the playbook that
+        its remedy asks to run.
+      - In every rolling upgrade, an upgraded follower leads before the old leader
+        is upgraded. Members keep their last good binary until all have the new one,
+        and a failed run prints the command that returns to it.
+      - Preflight, a rolling upgrade and ``resume`` test a binary that is new to the
+        cluster in a sandbox. They refuse one with which the guard could not prevent
+        double-signing, unless ``evnode_allow_unguarded`` is set, and warn about what
+        could not be tested, as with most of an EVM node. See ``docs/reference/binary-test.md``.
+      - The ``backup`` playbook works on a halted chain. ``restore`` produces no block
+        below the halt's last one, unless ``evnode_restore_accept_fork`` contains
+        ``halt``.
+      - The ``halt`` playbook stops the leader first, so that the members stop after
+        the same block, and prints the unpublished heights.
+      - The alert ``EvnodePortClosed`` reports a closed port between two members.
+      - The examples of ``handover``, ``peer_id_info`` and ``rtt_info`` run as they
+        are.
+      - The guard reports a leader that does not wait one block time before its first
+        block (``guard-margin``).
+      - The health check has the notices ``binary-differs`` and ``stale-run-lock``.
+      - The manual has an index, two diagrams, a complete table of ports, a summary
+        of what is installed, and a comparison with ev-node's migration guide.
+      - The metrics ``evnode_ha_memory_anonymous_bytes`` and ``evnode_ha_memory_available_bytes``,
+        the dashboard and the alert ``EvnodeMemoryLow`` show a node's memory before
+        it runs out.
+      - The plan lists the services, packages, accounts, firewall rules and ports,
+        and how long clients will wait. It leaves out rows that do not apply.
+      - The two ``ExecStartPre=`` scripts in ``zz-evnode-ha.conf`` use named variables,
+        and behave as before. The next run without tags rewrites that drop-in and
+        reloads systemd. No node needs a restart for it.
+      - With ``evnode_copy_accept_downtime``, ``backup`` works while one of three
+        members is down.
+      - With self-repair, a leader hands over if clients have got no answer for a
+        minute.
+      - '``status`` reports a closed port between two members as ``port-closed``,
+        and so does the metric ``evnode_ha_port_reachable``.'
+      - '``status``, ``evnode_ha_proxy_serving`` and ``/evnode-proxy-health`` rest
+        on a request that the application answers. Its log may show ``OPTIONS /``
+        from the user agent ``evnode-probe``.'
+      - node_status_info - the option ``reach`` tests the other members' ports, and
+        the member's own proxy and application.
+      release_summary: This release is for members that are only half broken, and
+        for upgrades to an unknown binary. It also adds an uninstall. **Upgrade soon,
+        for three security fixes:** with 1.2.0, every local account can control the
+        client proxy, an execution client's account can become root during a repair,
+        and the Raft ports are open until a migration ends. After you install this
+        version, run ``migrate`` and then ``preflight``. On a chain that was rolled
+        back, run only ``migrate --tags clients``, because ``migrate`` would start
+        a migration. ``docs/operate/upgrade-collection.md`` has all steps.
+      security_fixes:
+      - Running ``migrate --tags clients`` replaces the keys that version 1.2.0 has
+        created for loopback ports. It reloads each proxy three times, which closes
+        WebSockets. ``status`` reports a proxy that still serves the CLI or admits
+        such a key.
+      - The Raft firewall is installed before the cutover. The Raft ports were open
+        until the end of the migration.
+      - The client proxy of version 1.2.0 served HAProxy's CLI on its statistics socket.
+        Every local account on a member could change the proxy's access lists, and
+        read or delete the key that protects loopback ports. The socket now serves
+        only the statistics, over HTTP. Run ``migrate --tags clients`` to apply this.
+      - The removal of an abandoned block runs only as the execution client's account.
+        If the client's unit started as root and switched accounts in its command,
+        for example with ``setpriv``, a playbook ran a binary of that account's choice
+        as root. The repair now refuses such a unit, so set ``User=`` in it. If 1.2.0
+        has repaired such a client, check its data directory for files that belong
+        to root.
+    fragments:
+    - 1.3.0.yml
+    - alerts.yml
+    - binary-test.yml
+    - da-request-size.yml
+    - halt.yml
+    - kept-settings.yml
+    - manual.yml
+    - migration.yml
+    - partial-faults.yml
+    - proxy-cli.yml
+    - remedy-command.yml
+    - start-delays.yml
+    - unreadable-data.yml
+    - unwind.yml
+    - upgrade.yml
+    release_date: '2027-01-01'
