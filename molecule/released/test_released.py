@@ -32,8 +32,9 @@ PACKAGES = "haproxy"
 OLDER_IMAGE = Spec("12")
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
-OLDEST, NEWEST = "cc0d223", "e5f46b8"
-WITH_PROXY = ("2d1b2e4", NEWEST)
+OLDEST, NEWEST = "cc0d223", "e0aeada"
+WITH_HALT = ("e5f46b8", NEWEST)
+WITH_PROXY = ("2d1b2e4", *WITH_HALT)
 # The commits that can write a backup.
 WITH_BACKUP = ("06dca0a", *WITH_PROXY)
 # The last commit that did not record the original configuration. Its cluster has a case of its own.
@@ -336,8 +337,9 @@ def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) ->
 
 
 @pytest.mark.extended
-def test_a_chain_that_the_release_has_halted_is_resumed(lab: Settings, directory: Path) -> None:
-    cluster = prepare_chain("e5f46b8", lab, directory / "halted", is_new_lab=False)
+@pytest.mark.parametrize("release", WITH_HALT)
+def test_a_chain_that_the_release_has_halted_is_resumed(lab: Settings, directory: Path, release: str) -> None:
+    cluster = prepare_chain(release, lab, directory / f"halted-{release}", is_new_lab=False)
     migrate(cluster)
     produced = history.blocks(lab, lab.hosts[0], 1, history.height(lab, lab.hosts[0]) or 0)
     outcome = cluster.old.run("halt", "--tags", "halt", *halt.confirmation(lab))
