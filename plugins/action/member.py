@@ -22,7 +22,7 @@ from ..plugin_utils._config.original import has_own_unit
 from ..plugin_utils._run.run import Run
 
 _NEED_MATERIAL = ("prepared", "installed", "inspected", "sealed", "data_moved")
-_INSTALL_SERVICES = ("inspected", "services_installed")
+_INSTALL_SERVICES = ("installed", "inspected", "services_installed")
 
 
 class ActionModule(ActionBase):
@@ -58,7 +58,7 @@ def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
         options.update(_from_original(run, run.host))
     if state in (*_INSTALL_SERVICES, "leadership_transferred") and (client := _execution_client(run)):
         options["client"] = client
-    if state in ("installed", *_INSTALL_SERVICES) and run.settings.get("evnode_self_repair"):
+    if state in _INSTALL_SERVICES and run.settings.get("evnode_self_repair"):
         options.update(self_repair=True, intake_ports=run.settings.get("evnode_intake_ports", run.host))
     if state == "binary_tested" and (flags := run.settings.get("evnode_application_flags", run.host)):
         masked = mask_arguments([str(word) for word in flags])
@@ -74,7 +74,10 @@ def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
 
 
 def _execution_client(run: Run) -> dict[str, str] | None:
-    """Return this host's execution client, if the inventory names its unit."""
+    """Return this host's execution client, if the inventory names its unit.
+
+    Never a unit that was only discovered: self-repair takes this one as its permission.
+    """
     unit = str(run.settings.get("evnode_execution_service") or "").strip().removesuffix(".service")
     url = run.chain["execution_rpc"].get(run.host) if unit else None
     return {"unit": unit, "url": url} if url else None

@@ -13,6 +13,7 @@ from .._handover.settings import busy
 from .._member.abandoned_block import find_rejected_height
 from .._member.client_peers import is_managed_client, read_peers
 from .._member.maintenance import is_kept_stopped
+from .._member.member import Member
 from .._member.unwind import unwind_head
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
@@ -71,9 +72,7 @@ def repair_client(config: RepairConfig, clock: Clock = SYSTEM_CLOCK) -> None:
     height = find_rejected_height(member) if member.profile.get("execution") else None
     if height is None:
         return
-    peers, backoff = read_peers(member.unit, member.state_dir), read_backoff(member.unit)
-    if not peers or not is_managed_client(peers.client_unit, member.unit_dir):
-        raise HaError("the collection does not manage this client. The status playbook prints the command for it")
+    client_unit, backoff = config.client_unit or _require_managed_client(member), read_backoff(member.unit)
     if clock.monotonic() < backoff.allowed_at:
         raise HaError("the last repair was too recent")
     others = ClusterView({name: each for name, each in read_cluster(config).members.items() if name != config.name})
@@ -84,4 +83,15 @@ def repair_client(config: RepairConfig, clock: Clock = SYSTEM_CLOCK) -> None:
     backoff = backoff.with_attempt(clock.monotonic())
     write_backoff(member.unit, backoff)
     logger.warning("Removing the abandoned block %d from the execution client (repair %d).", height, backoff.attempts)
-    unwind_head(member, peers.client_unit, height, clock=clock)
+    unwind_head(member, client_unit, height, clock=clock)
+
+
+def _require_managed_client(member: Member) -> str:
+    """Return the client's unit. The record also has units that were only discovered, which belong to the operator."""
+    peers = read_peers(member.unit, member.state_dir)
+    if not peers or not is_managed_client(peers.client_unit, member.unit_dir):
+        raise HaError(
+            "the inventory does not name this client's unit in evnode_execution_service. The status playbook prints "
+            "the command that repairs it"
+        )
+    return peers.client_unit

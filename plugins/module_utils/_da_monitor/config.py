@@ -30,6 +30,8 @@ class RepairConfig(t.NamedTuple):
     intake_ports: t.Sequence[int] = ()
     start_files: t.Sequence[tuple[str, int]] = ()
     """The paths without which the node cannot start, each with the ``os.access`` mode that it needs."""
+    client_unit: str | None = None
+    """The execution client's unit if the inventory names it, which permits a repair of the operator's own client."""
 
     @property
     def member(self) -> Member:

@@ -60,6 +60,7 @@ def _describe_repair(member: Member) -> RepairConfig:
         intake_ports=member.intake_ports,
         # The monitor's sandbox makes everything read-only.
         start_files=[(path, mode) for path, mode in list_start_files(member).values() if not mode & os.W_OK],
+        client_unit=member.client.unit if member.client else None,
     )
 
 

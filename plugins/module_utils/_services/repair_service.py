@@ -51,6 +51,9 @@ def _render_service_unit(member: Member) -> str:
         writable += [parent(member.run_dir), member.state]
         # For the drain, and to see whether the node's binary was replaced.
         capabilities, timeout_s = "CAP_NET_ADMIN CAP_SYS_PTRACE", MAX_REPAIR_S
+        if member.client:
+            # The files of an operator's unit may belong to another account, or be linked from its home.
+            capabilities += " CAP_DAC_READ_SEARCH"
     return unit_writer.unit(
         {
             "Unit": [("Description", f"DA repair for {member.unit}"), ("StartLimitIntervalSec", "0")],

@@ -31,7 +31,8 @@ def read_unit_secrets(unit: str, run: Runner) -> list[str]:
     variables = [word.partition("=")[::2] for word in unit_file.split_variable(properties.get("Environment", ""))]
     account = with_groups(properties.get("User"), properties.get("Group"), properties, may_be_missing=True)
     for path in _FILE.findall(properties.get("EnvironmentFiles", "")):
-        with contextlib.suppress(HaError):
+        # The repair unit cannot switch accounts. It logs only to the journal, which has the unit's output anyway.
+        with contextlib.suppress(HaError, PermissionError):
             content = with_rights_for(path, account, read_bytes) or b""
             variables += unit_file.parse_environment_file(content.decode("utf-8", "replace")).items()
     secrets = _secret_flag_values(properties.get("ExecStart", "").split())

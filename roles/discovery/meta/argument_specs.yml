@@ -116,10 +116,10 @@ argument_specs:
         type: int
         default: 0
       evnode_execution_service:
-        description: Name of the execution client's systemd unit (reth or geth), without C(.service). It must be the
-          same on every member. With O(main:evnode_seed=copy), the client's data is copied in the same stop as the block
-          store. If empty, each joiner's client executes the whole chain again. If set, C(restart) also restarts a
-          client whose binary was replaced.
+        description: Name of the execution client's systemd unit (reth or geth), the same on every member.
+          With O(main:evnode_seed=copy), its data is copied with the block store. If empty, each joiner's client
+          executes the whole chain again. If set, C(restart) also restarts a client whose binary was replaced, and
+          self-repair may remove an abandoned block from your own reth.
         type: str
         default: ""
       evnode_intake_ports:

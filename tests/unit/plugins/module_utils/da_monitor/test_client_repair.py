@@ -16,6 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from tests.unit.plugins.module_utils.da_monitor.fake_cluster import CONFIG, FakeCluster
 
 EVM = CONFIG._replace(profile={**CONFIG.profile, "execution": {"eth_url": ""}})
+NAMED = EVM._replace(client_unit="named")
 
 
 @pytest.fixture
@@ -23,6 +24,7 @@ def host(monkeypatch, fake_clock, tmp_path):
     fake = FakeCluster(fake_clock)
     fake_clock.now, fake.changes["node-2"], fake.steps = 100, {"height": 69}, []
     fake.is_managed, fake.is_kept_stopped, fake.rejected, fake.state, fake.busy = True, False, 70, "active", ""
+    fake.peers = SimpleNamespace(client_unit="reth")
     monkeypatch.setattr(backoff, "backoff_path", lambda _unit: str(tmp_path / "backoff.json"))
     monkeypatch.setattr(client_repair.systemd, "active_state", lambda _unit: fake.state)
     for name, replacement in {
@@ -30,10 +32,10 @@ def host(monkeypatch, fake_clock, tmp_path):
         "busy": lambda _state: fake.busy,
         "is_kept_stopped": lambda _unit: fake.is_kept_stopped,
         "find_rejected_height": lambda _member: fake.rejected,
-        "read_peers": lambda *_arguments: SimpleNamespace(client_unit="reth"),
+        "read_peers": lambda *_arguments: fake.peers,
         "is_managed_client": lambda *_arguments: fake.is_managed,
         "read_cluster": fake.read,
-        "unwind_head": lambda _member, _unit, height, clock: fake.steps.append(height),
+        "unwind_head": lambda _member, unit, height, clock: fake.steps.append((unit, height)),
         "send_request": lambda *_arguments: fake.steps.append("request"),
     }.items():
         monkeypatch.setattr(client_repair, name, replacement)
@@ -44,13 +46,21 @@ def test_it_unwinds_once_and_backs_off(host):
     client_repair.repair_client(EVM, host.clock)
     with pytest.raises(HaError, match="too recent"):
         client_repair.repair_client(EVM, host.clock)
-    assert host.steps == [70]
+    assert host.steps == [("reth", 70)]
+
+
+@pytest.mark.parametrize("peers", [None, SimpleNamespace(client_unit="discovered")])
+def test_an_operators_client_is_repaired_only_if_the_inventory_names_it(host, peers):
+    host.is_managed, host.peers = False, peers
+    with pytest.raises(HaError, match="evnode_execution_service"):
+        client_repair.repair_client(EVM, host.clock)
+    client_repair.repair_client(NAMED, host.clock)
+    assert host.steps == [("named", 70)]
 
 
 @pytest.mark.parametrize(
     ("name", "value"),
     [
-        ("is_managed", False),
         ("is_kept_stopped", True),
         ("state", "inactive"),
         ("busy", "a handover"),
@@ -61,10 +71,11 @@ def test_it_unwinds_once_and_backs_off(host):
         ("changes", {"node-1": {}, "node-2": {}, "node-3": {"maintenance": 1}}),
     ],
 )
-def test_otherwise_the_client_is_not_touched(host, name, value):
+@pytest.mark.parametrize("config", [EVM, NAMED], ids=["managed", "named"])
+def test_otherwise_the_client_is_not_touched(host, config, name, value):
     setattr(host, name, value)
     with contextlib.suppress(HaError):
-        client_repair.repair_client(EVM, host.clock)
+        client_repair.repair_client(config, host.clock)
     assert host.steps == []
 
 
