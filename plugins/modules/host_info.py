@@ -58,6 +58,10 @@ options:
   client_unit:
     description: The systemd unit of the execution client if its data will be copied, otherwise empty.
     type: str
+  execution_service:
+    description: The execution client's unit, if the inventory names it. By default, it is found by its port.
+    type: str
+    default: ""
   signer:
     description:
       - Whether to verify that the passphrase decrypts the signing key, and that this is the proposer's key. The node
@@ -113,6 +117,7 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._facts.host import HostQuery, collect
 from ..module_utils._facts.kernel import can_destroy_sockets
 from ..module_utils._facts.port import find_probe_ports
+from ..module_utils._facts.reth_unit import read_reth
 from ..module_utils._member.binary_history import read_recorded
 from ..module_utils._member.binary_test import start_test
 from ..module_utils._node.flags import execution_url
@@ -173,6 +178,8 @@ def _inspect(params: dict[str, t.Any]) -> dict[str, t.Any]:
         host.update(try_signer(node))
     if (node.get("signer") or {}).get("kms"):
         host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
+    if engine_url := (node.get("execution") or {}).get("engine_url"):
+        host["reth"] = read_reth(params["execution_service"], engine_url)
     host["copy_ports"] = [port or _unused_port() for port in params["copy_ports"]]
     return host
 
@@ -205,6 +212,7 @@ def main() -> None:
             "ports": {"type": "list", "elements": "int", "default": []},
             "copy_ports": {"type": "list", "elements": "int", "default": []},
             "client_unit": {"type": "str"},
+            "execution_service": {"type": "str", "default": ""},
             "signer": {"type": "bool", "default": False},
             "test_binary": {"type": "bool", "default": False},
             "arguments": {"type": "str", "no_log": True},

@@ -18,6 +18,11 @@ REBUILD_BLOCK_FLAG = "engine.always-process-payload-attributes-on-canonical-head
 """Without it, reth 1.8 and 2.2 build no block on an ancestor of the head, and 2.5 rejects an outdated head."""
 UNWIND_FLAG = "engine.allow-unwind-canonical-header"
 """With it, reth discards its newest blocks when it is sent an outdated head, which ev-node does at times."""
+PERSISTENCE_FLAGS = ("engine.persistence-threshold", "engine.memory-block-buffer-target")
+"""How many blocks reth collects before it writes them, and how many it leaves unwritten even then.
+
+In reth 2.5 the defaults are 7, and 5 or the first value if that is lower. It refuses a second value above the first.
+"""
 LIGHT_CHAIN = "light:"
 """ev-reth's prefix for a chain file without the initial state."""
 _NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")

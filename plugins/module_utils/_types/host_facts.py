@@ -66,6 +66,14 @@ class ClientAnswer(t.TypedDict):
     reason: str | None
 
 
+class RethUnit(t.TypedDict):
+    """``is_managed``: installed or adopted by a run. ``flags``: only those that preflight checks, without dashes."""
+
+    unit: str
+    is_managed: bool
+    flags: t.Mapping[str, str]
+
+
 class ClientData(t.TypedDict, total=False):
     """The unit of an execution client. If its data cannot be copied, there is only the ``reason``."""
 
@@ -163,6 +171,7 @@ class HostFacts(_HostFactsRequired, total=False):
     signer_address: str | None
     signer_problem: str | None
     kms: KmsAccess
+    reth: RethUnit | None
 
 
 class _PortAnswerRequired(t.TypedDict):

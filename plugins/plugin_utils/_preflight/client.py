@@ -9,7 +9,6 @@ from __future__ import annotations
 import typing as t
 from types import MappingProxyType
 
-from ...module_utils._node.client_flags import parse_flags
 from ...module_utils._types.host_facts import ClientSource, NewClient
 from .._run.registered import Result
 from .._run.run import Run
@@ -19,14 +18,13 @@ class Clients(t.NamedTuple):
     """``source`` is the sequencer's client without secrets, or ``reason`` says why it cannot be installed elsewhere.
 
     ``hosts`` has what ``member_client`` found on each member that gets a client, ``unusable`` on those whose own client
-    refuses the node. ``flag_names`` are those on the command line of ``source``.
+    refuses the node.
     """
 
     source: ClientSource | None
     reason: str
     hosts: t.Mapping[str, NewClient]
     unusable: t.Mapping[str, NewClient] = MappingProxyType({})
-    flag_names: t.Sequence[str] = ()
 
     @property
     def step(self) -> str:
@@ -67,7 +65,6 @@ def clients(run: Run) -> Clients:
         reason=str(result.get("reason") or ""),
         hosts={name: client for name, client in results.items() if source and client["needed"]},
         unusable={name: client for name, client in results.items() if not client["needed"] and client["refused"]},
-        flag_names=[flag.name for flag in parse_flags(source["arguments"])] if source else [],
     )
 
 

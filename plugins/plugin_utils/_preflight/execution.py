@@ -8,9 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ...module_utils._facts.client_unit import kind_of
 from ...module_utils._member.member import rewrite_for_member
-from ...module_utils._node.client_flags import REBUILD_BLOCK_FLAG, UNWIND_FLAG
+from ...module_utils._node.client_flags import PERSISTENCE_FLAGS, REBUILD_BLOCK_FLAG, UNWIND_FLAG
 from ...module_utils._node.flags import execution_client
 from ...module_utils._node.host_address import contains_address
 from ...module_utils._node.rpc import bare_hex
@@ -26,6 +25,7 @@ from .evidence import Evidence, size
 _MAX_LAG = 1
 # Free space that has to remain after a copy.
 _SPARE_BYTES = 2**30
+_PERSIST = " ".join(f"--{flag} 0" for flag in PERSISTENCE_FLAGS)
 
 
 EXECUTION_SHARED = declare_rule(
@@ -84,7 +84,9 @@ def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
         yield from _check_client(evidence, profile, name, client, expected_genesis)
     yield from _check_flags(evidence, sequencer_client)
     yield from _check_jwt_secrets(evidence, profile["jwt_file"], new_clients)
-    yield from _check_rollback(source, new_clients)
+    for name, host in evidence.answering.items():
+        if reth := host.get("reth"):
+            yield from _check_reth_flags(name, reth["flags"])
 
 
 EXECUTION_ROLLBACK = declare_rule(
@@ -93,23 +95,34 @@ EXECUTION_ROLLBACK = declare_rule(
     why=f"ev-node at times sends its client an outdated head. Without `--{REBUILD_BLOCK_FLAG}`, reth 2.5 can answer "
     "`Too deep reorg`, and reth 1.8 and 2.2 cannot replace a former leader's uncommitted block. With "
     f"`--{UNWIND_FLAG}`, reth discards committed blocks, which can crash the node.",
-    evidence="the command line of the sequencer's client, if it is reth and the run could install it on new members.",
+    evidence="the command line in the unit of each host's reth.",
     message="The execution client runs without {expected}, so it can reject its node's fork choice",
     remedy="add or remove that flag in the client's unit on every host that has one, and restart the client",
 )
+EXECUTION_IN_MEMORY = declare_rule(
+    "execution-in-memory",
+    WARN,
+    why="By default, reth keeps its newest blocks only in memory, and is behind its node after a crash.",
+    evidence="the command line in the unit of each host's reth.",
+    message="The execution client keeps its newest blocks only in memory ({found}). After a crash, it serves outdated "
+    "nonces until it has caught up",
+    remedy=f"set {_PERSIST} in the client's unit on every host that has one, and restart the client",
+)
 
 
-def _check_rollback(name: str, clients: Clients) -> Iterator[Finding]:
-    kind = kind_of(clients.source["program"]) if clients.source else None
-    if not kind or kind.word != "reth":
-        return
+def _check_reth_flags(name: str, flags: Mapping[str, str]) -> Iterator[Finding]:
+    """A joiner without a client gets the sequencer's flags, so the sequencer's result covers it."""
     where = "the client's unit on every host that has one, and restart the client"
-    if REBUILD_BLOCK_FLAG not in clients.flag_names:
+    if REBUILD_BLOCK_FLAG not in flags:
         yield EXECUTION_ROLLBACK(name, f"--{REBUILD_BLOCK_FLAG}", "no such flag", f"add that flag to {where}")
-    if UNWIND_FLAG in clients.flag_names:
+    if UNWIND_FLAG in flags:
         message = f"The execution client runs with --{UNWIND_FLAG}, so it can discard committed blocks"
         remedy = f"remove that flag from {where}"
         yield EXECUTION_ROLLBACK(name, "a client that keeps its blocks", f"--{UNWIND_FLAG}", remedy, message=message)
+    threshold, _buffer = PERSISTENCE_FLAGS
+    delays = [f"--{flag} {flags[flag]}" for flag in PERSISTENCE_FLAGS if flags.get(flag, "0") != "0"]
+    if delays or threshold not in flags:
+        yield EXECUTION_IN_MEMORY(name, _PERSIST, " ".join(delays) or f"no --{threshold}")
 
 
 EXECUTION_REFUSED = declare_rule(

@@ -21,6 +21,7 @@
     ports: "{{ preflight_ports.probed }}"
     copy_ports: "{{ preflight_ports.for_copy }}"
     client_unit: "{{ evnode_client_unit if evnode_copies and evnode_execution_rpc | length > 0 else '' }}"
+    execution_service: "{{ evnode_client_unit }}"
     test_binary: "{{ evnode_is_sequencer and discovery_chain.state == 'single' }}"
     signer: "{{ evnode_is_sequencer and (evnode_node.signer | default({})).type | default('') == 'file' and evnode_node.passphrase_file is not none }}"
   timeout: 300

@@ -1160,19 +1160,28 @@ def test_the_genesis_of_a_pruned_client_comes_from_the_nodes_flag(world: World) 
     assert found(world) == {("execution-genesis", "block", "node-3")}
 
 
+THRESHOLD, BUFFER = "engine.persistence-threshold", "engine.memory-block-buffer-target"
+
+
+@pytest.mark.parametrize("name", ["node-1", "node-3"])
 @pytest.mark.parametrize(
-    ("binary", "flags", "warns"),
+    ("flags", "check_id"),
     [
-        ("/opt/ev-reth", [], True),
-        ("/opt/ev-reth", [REBUILD_BLOCK_FLAG], False),
-        ("/opt/ev-reth", [REBUILD_BLOCK_FLAG, UNWIND_FLAG], True),
-        ("/reth/geth", [], False),
+        ({REBUILD_BLOCK_FLAG: "", THRESHOLD: "0"}, None),
+        ({REBUILD_BLOCK_FLAG: "", THRESHOLD: "0", BUFFER: "0"}, None),
+        ({THRESHOLD: "0"}, "execution-rollback"),
+        ({REBUILD_BLOCK_FLAG: "", THRESHOLD: "0", UNWIND_FLAG: ""}, "execution-rollback"),
+        ({REBUILD_BLOCK_FLAG: ""}, "execution-in-memory"),
+        ({REBUILD_BLOCK_FLAG: "", THRESHOLD: "2", BUFFER: "0"}, "execution-in-memory"),
+        ({REBUILD_BLOCK_FLAG: "", THRESHOLD: "0", BUFFER: "2"}, "execution-in-memory"),
     ],
 )
-def test_reth_must_be_able_to_replace_a_block(world: World, binary: str, flags: list[str], warns: bool) -> None:
+def test_every_reth_must_replace_and_persist_blocks(
+    world: World, name: str, flags: dict[str, str], check_id: str | None
+) -> None:
     with_clients(world)
-    world["options"]["clients"] = Clients({"program": binary}, "", {}, flag_names=["datadir", *flags])
-    assert found(world) == ({("execution-rollback", "warn", "node-1")} if warns else set())
+    world["hosts"][name]["reth"] = {"unit": "reth", "is_managed": False, "flags": flags}
+    assert found(world) == ({(check_id, "warn", name)} if check_id else set())
 
 
 def test_a_joiner_that_follows_already_may_have_a_client_with_blocks(world):

@@ -1,0 +1,34 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Read the flags that preflight checks from the unit of a host's reth, whoever has installed it."""
+
+from __future__ import annotations
+
+from .._execution_client.source import find_unit
+from .._member.client_peers import is_managed_client
+from .._node.client_flags import PERSISTENCE_FLAGS, REBUILD_BLOCK_FLAG, UNWIND_FLAG, parse_flags
+from .._system.errors import HaError
+from .._system.paths import UNITS
+from .._types.host_facts import RethUnit
+from .client_unit import kind_of, read_unit
+from .discovery import Host
+
+_CHECKED_FLAGS = (REBUILD_BLOCK_FLAG, UNWIND_FLAG, *PERSISTENCE_FLAGS)
+"""Other flags may contain secrets."""
+
+
+def read_reth(named_unit: str, engine_url: str) -> RethUnit | None:
+    """Return the named unit, or else the one at the Engine API. None unless a systemd unit runs reth."""
+    try:
+        unit = named_unit or find_unit(engine_url, Host())
+        raw, _root = read_unit(unit)
+        is_managed = is_managed_client(unit, UNITS)
+    except HaError:
+        return None
+    kind = kind_of(raw["binary"])
+    if not kind or kind.word != "reth":
+        return None
+    flags = {flag.name: flag.value or "" for flag in parse_flags(raw["arguments"]) if flag.name in _CHECKED_FLAGS}
+    return {"unit": unit, "is_managed": is_managed, "flags": flags}
