@@ -12,6 +12,7 @@ from ...module_utils._node.flags import mask_settings
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.host_facts import ClientData, HostFacts
 from ...module_utils._types.mode import Mode
+from .._clients.hosts import wants_peers
 from .._clients.path import describe_routing
 from .._clients.peers import will_be_peered
 from .._clients.proxy import plan_proxy
@@ -27,6 +28,7 @@ from .._run.maintenance import in_maintenance, refusal
 from .._run.registered import Result
 from .._run.rules import RULES
 from .._run.run import Run
+from .._run.running_nodes import settings_of
 from .._run.specs import specs
 from .._run.vault import Verbatim
 from .copy_stop import plan_seed_stop
@@ -89,6 +91,7 @@ def plan_run(run: Run) -> PlanResult:
         "routing": describe_routing(run, clients(run).hosts),
         "has_proxy": plan_proxy(run).spec is not None,
         "is_peered": will_be_peered(run),
+        "self_repair_advice": _advise_on_self_repair(run, facts),
         "footprint": read_footprint(run),
         "wiped": run.settings.get("evnode_wiped"),
         "seed": chain["seed"],
@@ -144,9 +147,33 @@ def plan_run(run: Run) -> PlanResult:
     }
 
 
-def _proxy_choices(run: Run) -> dict[str, list[int]]:
-    """Nothing without a proxy, so that the fingerprints of earlier releases stay valid."""
-    return {"proxy_ports": run.settings.get("evnode_proxy_ports")} if run.settings.get("evnode_client_proxy") else {}
+def _advise_on_self_repair(run: Run, facts: t.Mapping[str, HostFacts]) -> str:
+    """Suggest evnode_execution_service if self-repair would otherwise leave an abandoned block in a reth."""
+    has_forced_inclusion = settings_of(run.sequencer_profile).get("da.forced_inclusion_namespace")
+    if not run.settings.get("evnode_self_repair") or has_forced_inclusion or run.settings.get("evnode_execution_service"):
+        return ""
+    # Without the setting, self-repair finds a managed client in the record of its peers.
+    units = {
+        name: reth["unit"]
+        for name, host in facts.items()
+        if (reth := host.get("reth")) and not (reth["is_managed"] and wants_peers(run))
+    }
+    if not units:
+        return ""
+    return (
+        f"does not touch reth on {', '.join(units)}, so a failover can leave an abandoned block there until you remove "
+        f"it. To let self-repair do that, set evnode_execution_service: {next(iter(units.values()))}"
+    )
+
+
+def _proxy_choices(run: Run) -> dict[str, t.Any]:
+    """Nothing for a feature that is off, so that the fingerprints of earlier releases stay valid."""
+    if not run.settings.get("evnode_client_proxy"):
+        return {}
+    choices = {"proxy_ports": run.settings.get("evnode_proxy_ports")}
+    if run.sequencer_profile["execution"] and run.settings.get("evnode_proxy_local_filters"):
+        choices["local_filters"] = True
+    return choices
 
 
 def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str], list[str]]:

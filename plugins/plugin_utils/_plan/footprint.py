@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import typing as t
 from collections.abc import Sequence
+from urllib.parse import urlsplit
 
 from ...module_utils._member.client_proxy import proxy_user
 from ...module_utils._system.service_names import (
@@ -21,6 +22,7 @@ from ...module_utils._system.service_names import (
 )
 from ...module_utils._types.profile import Profile
 from .._clients.hosts import read_hosts
+from .._clients.peers import plan_peers
 from .._clients.proxy import plan_proxy
 from .._run.run import Run
 
@@ -29,6 +31,7 @@ class Footprint(t.TypedDict):
     """``proxy_ports``: the intercepted ports. ``relayed``: those of them that listen on loopback only.
 
     ``own_ports``: the ports of the proxies themselves. ``lacks_haproxy``: the hosts on which the package is installed.
+    ``peer_ports``: the P2P ports of the execution clients, if they become peers.
     """
 
     raft_ports: Sequence[int]
@@ -39,6 +42,7 @@ class Footprint(t.TypedDict):
     relayed: Sequence[int]
     own_ports: Sequence[int]
     lacks_haproxy: Sequence[str]
+    peer_ports: Sequence[int]
 
 
 def read_footprint(run: Run) -> Footprint:
@@ -53,7 +57,15 @@ def read_footprint(run: Run) -> Footprint:
         "relayed": proxy.relayed,
         "own_ports": sorted({host["relay"]["port"] for host in hosts.values()}),
         "lacks_haproxy": [name for name, host in hosts.items() if not host["has_haproxy"]],
+        "peer_ports": _list_peer_ports(run),
     }
+
+
+def _list_peer_ports(run: Run) -> list[int]:
+    """A client that the run installs gets the sequencer's port."""
+    peers = plan_peers(run)
+    enodes = peers["enodes"].values() if peers else ()
+    return sorted({port for enode in enodes if (port := urlsplit(enode).port)})
 
 
 def describe_footprint(profile: Profile, footprint: Footprint, raft_port: int) -> dict[str, str]:
@@ -100,6 +112,7 @@ def _describe_ports(profile: Profile, footprint: Footprint) -> str:
     purposes = {
         "Raft": footprint["raft_ports"],
         "P2P": [profile["ports"].get("p2p")],
+        "execution client P2P": footprint["peer_ports"],
         "clients": [port for port in footprint["proxy_ports"] if port not in footprint["relayed"]],
         "proxy": footprint["own_ports"] if footprint["relayed"] else [],
         "/leader and /metrics": [watch_port],

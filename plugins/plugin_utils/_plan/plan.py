@@ -53,7 +53,7 @@ class PlanInputs(t.TypedDict):
     ``store_bytes`` and ``client_bytes``: the sizes of the copied data, None if unknown or not copied.
     ``checkpoint_bytes``: the disk space that a copy needs on its source. ``changing_bytes``: what has to be copied
     while the source is stopped. ``is_peered``: whether the execution clients pass transactions on to each other.
-    ``choices``: all settings that change what the run does.
+    ``self_repair_advice``: a setting that self-repair lacks. ``choices``: all settings that change what the run does.
     """
 
     state: ChainState
@@ -66,6 +66,7 @@ class PlanInputs(t.TypedDict):
     routing: str
     has_proxy: bool
     is_peered: bool
+    self_repair_advice: str
     footprint: Footprint
     wiped: str
     seed: str
@@ -347,6 +348,7 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
         rows["Files"] = f"{files}; mode 0600, owner {profile['user']}{root_owns}"
         rows |= _sync_rows(profile, source, len(joining), options)
     rows |= describe_footprint(profile, options["footprint"], options["raft_port"])
+    rows["Self-repair"] = options["self_repair_advice"]
     if raft_log := options["raft_log"]:
         rows["Raft log"] = f"{options['raft_dir']}, about {size(raft_log.size_bytes)} for {raft_log.blocks} blocks"
     if state != "replace":
