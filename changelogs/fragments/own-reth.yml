@@ -11,3 +11,6 @@ minor_changes:
     member's reth, also one that you have installed.
 bugfixes:
   - The plan's "Ports to open" lists the P2P port of the execution clients if they become peers.
+  - >-
+    On an EVM chain, ``backup``, ``rebuild`` and the rotation of the JWT secret were refused without ``evnode_execution_service``.
+    They now find the client's unit as the migration does.

@@ -49,6 +49,7 @@ options:
         and had time to check that leader.
       - V(upgrade_completed) deletes the previous binaries if the installed one has O(program_sha256).
       - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
+      - V(client_found) changes nothing. It returns the execution client's unit.
       - V(data_moved) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
         aside. It refuses if this member is the leader.
       - V(joined) ensures that the node is a cluster member, is in sync and receives new blocks. The node is restarted
@@ -98,6 +99,7 @@ options:
       - guard_checked
       - upgrade_completed
       - restart_checked
+      - client_found
       - data_moved
       - joined
       - services_installed
@@ -253,6 +255,14 @@ changes:
 restart_reason:
   description: Why the node was restarted, or needs a restart. Empty if it does not.
   returned: if O(state=joined) or O(state=restart_checked)
+  type: str
+client_unit:
+  description: The execution client's unit, without the C(.service) suffix. V(null) if it was not found.
+  returned: if O(state=client_found)
+  type: str
+reason:
+  description: Why the execution client's unit was not found. Otherwise V(null).
+  returned: if O(state=client_found)
   type: str
 start_error:
   description: Why the node would fail to start, if it needs a restart. Otherwise V(null).

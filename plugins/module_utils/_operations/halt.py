@@ -12,6 +12,7 @@ import typing as t
 
 from .._facts.status import StatusQuery, find_addresses
 from .._member import binary_history, binary_upgrade, guard_state, halt, pause, seal
+from .._member.client_peers import read_peers
 from .._member.da_start import read_start_height, write_start_height
 from .._member.drain import begin_drain, end_drain, plan_drain
 from .._member.maintenance import block_start
@@ -185,8 +186,10 @@ def lift(member: Member, check: bool) -> bool:
     is_changed = block_start(member.unit, halt.drop_in_path(member.unit), is_blocked=False, check=check)
     if is_changed and not check:
         end_drain(member.unit)
-        if member.client and pause.is_paused(member.client.unit):  # by a backup that was killed
-            pause.resume(member.client.unit)
+        peers = read_peers(member.unit, member.state_dir)
+        client_unit = member.client.unit if member.client else peers and peers.client_unit
+        if client_unit and pause.is_paused(client_unit):  # by a backup that was killed
+            pause.resume(client_unit)
     return is_changed
 
 

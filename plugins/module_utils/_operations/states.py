@@ -281,6 +281,16 @@ def check_pending_restart(member: Member, _check: bool) -> StateResult:
     )
 
 
+def find_client(member: Member, _check: bool) -> StateResult:
+    """Return the ``client_unit`` of the execution client, or the ``reason`` why it is unknown."""
+    from .find_client import find_client_unit
+
+    try:
+        return StateResult([], returned={"client_unit": find_client_unit(member), "reason": None})
+    except HaError as exc:
+        return StateResult([], returned={"client_unit": None, "reason": exc.message})
+
+
 def empty_data(member: Member, check: bool) -> StateResult:
     """Stop the node, and move its block store and Raft directory aside."""
     from .rebuild import move_data_aside
@@ -529,6 +539,7 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "guard_checked": check_guard,
     "upgrade_completed": complete_upgrade,
     "restart_checked": check_pending_restart,
+    "client_found": find_client,
     "data_moved": empty_data,
     "joined": join_cluster,
     "services_installed": install_services,

@@ -16,6 +16,7 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import CLIENT_BINARY, NODE_BINARY
 from .._findings.typed_command import typed_command
 from .._plan.copy_stop import plan_member_stop
+from .._run.client_unit import explain_unknown_unit, find_client_unit
 from .._run.halt import confirmed_command, read_halts
 from .._run.member_states import Condition, MemberState, classify_members
 from .._run.registered import Result
@@ -110,11 +111,18 @@ def _require_cluster(run: Run) -> None:
             f"A backup needs a complete cluster of the members in the inventory. Run {typed_command()} first. "
             "No node was stopped."
         )
-    if run.sequencer_profile["execution"] and not run.settings.get("evnode_execution_service"):
+    if all(_why_client_is_unknown(run, name) for name in run.names):
         raise HaError(
-            "The backup of an EVM chain includes the execution client's data. Set evnode_execution_service to the "
-            "client's unit. No node was stopped."
+            "The backup of an EVM chain includes the execution client's data, but its unit was not found on any "
+            f"member ({run.sequencer}: {explain_unknown_unit(run, run.sequencer)}). Set evnode_execution_service to "
+            "that unit. No node was stopped."
         )
+
+
+def _why_client_is_unknown(run: Run, name: str) -> str | None:
+    if not run.sequencer_profile["execution"] or find_client_unit(run, name):
+        return None
+    return f"has an execution client whose unit was not found ({explain_unknown_unit(run, name)})"
 
 
 def _require_quorum(run: Run, unavailable: Mapping[str, Condition]) -> None:
@@ -155,7 +163,7 @@ def _why_unsuitable(run: Run, name: str, leader: str, condition: Condition) -> s
     # The start after the checkpoint would apply it, outside of a rolling restart.
     if run.profiles[name]["restart"]:
         return f"has a pending restart (run {typed_command('restart')} first)"
-    return None
+    return _why_client_is_unknown(run, name)
 
 
 def _why_unsuitable_in_halt(run: Run, name: str, condition: Condition) -> str | None:
@@ -168,4 +176,4 @@ def _why_unsuitable_in_halt(run: Run, name: str, condition: Condition) -> str | 
         return "missed the halt, and its node is running"
     if reading["checksums"].get(CLIENT_BINARY, "") is None:
         return "has a new execution client binary, which the restart after the copy would apply"
-    return None
+    return _why_client_is_unknown(run, name)

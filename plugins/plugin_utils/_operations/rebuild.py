@@ -14,6 +14,7 @@ from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK
 from .._findings.typed_command import typed_command
 from .._plan.copy_stop import plan_member_stop
+from .._run.client_unit import find_client_unit
 from .._run.member_states import MemberState, classify_members
 from .._run.registered import Result
 from .._run.run import Run
@@ -105,12 +106,8 @@ def _check_member(run: Run, member: str, in_sync: list[str]) -> None:
 def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
     chain = run.chain
     copies, source = chain["seed"] == "copy", chain["seed_from"]
-    if run.sequencer_profile["execution"] and not (copies and run.settings.get("evnode_execution_service")):
-        raise HaError(
-            f"Cannot rebuild {member} without replacing the data of its execution client, which a node without blocks "
-            "would roll back to genesis. Set evnode_execution_service to the client's unit, and run again with "
-            "-e evnode_seed=copy. Nothing was changed."
-        )
+    if run.sequencer_profile["execution"]:
+        _require_client_copy(run, member)
     statuses = run.results.statuses(Result.VERIFICATION_STATUS)
     is_pruned = all(name in statuses and statuses[name].get("pruned_height") for name in in_sync)
     # An operator whose DA node has the whole chain can still ask for a sync.
@@ -130,6 +127,20 @@ def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
         )
 
 
+def _require_client_copy(run: Run, member: str) -> None:
+    unit = find_client_unit(run, member)
+    if not unit or unit != find_client_unit(run, run.chain["seed_from"]):
+        remedy = "Set evnode_execution_service to the client's unit, and run again with -e evnode_seed=copy"
+    elif run.chain["seed"] != "copy":
+        remedy = "Run again with -e evnode_seed=copy"
+    else:
+        return
+    raise HaError(
+        f"Cannot rebuild {member} without replacing the data of its execution client, which a node without blocks "
+        f"would roll back to genesis. {remedy}. Nothing was changed."
+    )
+
+
 def _steps(run: Run, member: str, *, is_quorum_kept: bool) -> Iterator[str]:
     chain = run.chain
     yield f"Stop the node on {member}, and move its block store and Raft directory aside."
@@ -138,4 +149,6 @@ def _steps(run: Run, member: str, *, is_quorum_kept: bool) -> Iterator[str]:
         is_spare = is_quorum_kept and not run.results.statuses(Result.VERIFICATION_CURRENT)[source]["leader"]
         downtime = "without downtime" if is_spare else "which interrupts block production"
         yield f"Copy the chain data from {source}. That member stops for a checkpoint, {downtime}."
+        if run.sequencer_profile["execution"]:
+            yield f"The copy overwrites the data of the execution client {find_client_unit(run, member)} on {member}."
     yield f"Sync {member} as a full node, then start it as a cluster member."

@@ -12,6 +12,7 @@ from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.copy_stop import MAX_STOP_S, StopPolicy, default_limit_s
 from ...module_utils._types.mode import Mode
+from .._run.client_unit import find_client_unit
 from .._run.run import Run
 
 
@@ -35,7 +36,7 @@ def plan_seed_stop(run: Run) -> StopPolicy:
 
 
 def _plan_stop(run: Run, *, causes_downtime: bool) -> StopPolicy:
-    default = default_limit_s(has_client=bool(run.settings.get("evnode_execution_service")))
+    default = default_limit_s(has_client=any(find_client_unit(run, name) for name in run.names))
     limit = _read_seconds(run, "evnode_copy_max_stop") or default
     if causes_downtime:
         # A limit that the inventory has raised for nightly backups is no consent to hours without blocks.

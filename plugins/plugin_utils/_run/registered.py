@@ -19,6 +19,7 @@ class Result(enum.Enum):
     CLIENTS_READ = "clients_read"
     DATA_SYNC_PROGRESS = "data_sync_progress"
     DISCOVERY_CHAIN = "discovery_chain"
+    DISCOVERY_CLIENT = "discovery_client"
     DISCOVERY_REQUEST = "discovery_request"
     DISCOVERY_SELF = "discovery_self"
     DRILL_AFTER = "drill_after"

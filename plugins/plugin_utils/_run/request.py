@@ -180,11 +180,6 @@ def _refuse_incomplete_rotation(run: Run, verbs: list[str], given: Mapping[str, 
             f"A rotation needs a file with the new secret. Set -e {passphrase}=FILE, -e {jwt}=FILE or both. For the "
             "DA token, see docs/operate/rotation.md#da-token. Nothing was changed."
         )
-    elif jwt in settings and not run.settings.get("evnode_execution_service"):
-        raise HaError(
-            "Rotating the JWT secret restarts the execution client, whose systemd unit is unknown. Set "
-            "evnode_execution_service to that unit. Nothing was changed."
-        )
     for setting in settings if verbs == ["rotate"] else ():
         # The message omits the value: an operator may have passed the secret itself by mistake.
         if not os.path.isfile(os.path.expanduser(run.settings.get(setting))):

@@ -6,6 +6,12 @@
     run: "{{ discovery_chain.run }}"
     take_over: "{{ evnode_take_over }}"
 
+- name: Find the execution client
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.discovery
+    tasks_from: client.yml
+    rolespec_validate: false
+
 - name: Read the member's last block
   evnode.sequencer_ha.halt:
     state: inspected

@@ -4,6 +4,12 @@
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
 
+- name: Find the execution client
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.discovery
+    tasks_from: client.yml
+    rolespec_validate: false
+
 - name: Read the latest blocks
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"

@@ -25,6 +25,20 @@ def test_the_jwt_secret_is_rotated_on_a_broken_member_first_and_on_the_leader_la
     assert restarts == ["node-3", "node-2", "node-1"]
 
 
+@pytest.mark.parametrize("unit", ["reth", None])
+def test_the_jwt_secret_is_rotated_only_if_every_clients_unit_is_found(tmp_path: Path, unit: str | None) -> None:
+    hosts, answers = synced_members(leader="node-1", evnode_new_jwt_secret_file="new")
+    chain = hosts["node-1"]["discovery_chain"]
+    chain["sequencer"]["jwt_file"] = "/etc/jwt.hex"
+    chain["execution_rpc"] = dict.fromkeys(hosts, "http://127.0.0.1:8545")
+    found = {name: {"client_unit": unit if name == "node-3" else "reth", "reason": "it is stopped"} for name in hosts}
+    answers.update(decide={}, member=found, secret_rotation={"changes": []})
+    run = run_with_stubs(tmp_path, [role("rotate")], hosts, answers, code=0 if unit else 2)
+    units = [call.arguments["client"]["unit"] for call in run.calls if "client" in call.arguments]
+    assert units == (["reth"] * 3 if unit else [])
+    assert unit or "not found on node-3. Set evnode_execution_service" in run.shown
+
+
 def test_differing_secrets_and_interrupted_rotations_are_reported(tmp_path: Path) -> None:
     hosts, _answers = synced_members(leader="node-1", discovery_run_key="key")
     read: dict[str, Any] = {
@@ -42,7 +56,6 @@ def test_differing_secrets_and_interrupted_rotations_are_reported(tmp_path: Path
     ("arguments", "error"),
     [
         (("--tags", "rotate"), "needs a file with the new secret"),
-        (("--tags", "rotate", "-e", "evnode_new_jwt_secret_file=hosts"), "Set evnode_execution_service"),
         (("--tags", "rotate", "-e", "evnode_new_passphrase_file=canary"), "must be the path of a regular file"),
         (("-e", "evnode_new_passphrase_file=hosts"), "has no effect in this run"),
     ],

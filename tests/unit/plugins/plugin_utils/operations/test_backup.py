@@ -18,7 +18,14 @@ from tests.unit.plugins.typed_facts import complete_variables
 
 
 def chosen(
-    names: str = "abc", *, leader: str = "a", down: str = "", pending: str = "", chain: t.Any = None, **settings: t.Any
+    names: str = "abc",
+    *,
+    leader: str = "a",
+    down: str = "",
+    pending: str = "",
+    found: str = "",
+    chain: t.Any = None,
+    **settings: t.Any,
 ) -> str:
     def host(name: str) -> dict[str, t.Any]:
         status = {"raft": True, "raft_index": 30, "height": 10, "leader": name == leader}
@@ -28,6 +35,7 @@ def chosen(
             "verification_reference": read,
             "verification_current": read,
             "discovery_self": {"sequencer": profile},
+            "discovery_client": {"client_unit": "reth" if name in found else None},
             **settings,
         }
 
@@ -52,6 +60,13 @@ def test_a_follower_in_sync_is_chosen() -> None:
     assert chosen(pending="c") == "b"
     assert chosen("abcde", down="e") == "d"
     assert chosen(evnode_backup_from="b") == "b"
+
+
+def test_the_clients_unit_need_not_be_named_if_it_was_found() -> None:
+    evm = {"sequencer": {"execution": {"eth_url": "url"}}}
+    assert chosen(chain=evm, evnode_execution_service="reth") == "c"
+    assert chosen(chain=evm, found="abc") == "c"
+    assert chosen(chain=evm, found="ab") == "b"
 
 
 @pytest.mark.parametrize(
