@@ -114,10 +114,10 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._execution_client.reth_unit import read_reth
 from ..module_utils._facts.host import HostQuery, collect
 from ..module_utils._facts.kernel import can_destroy_sockets
 from ..module_utils._facts.port import find_probe_ports
-from ..module_utils._facts.reth_unit import read_reth
 from ..module_utils._member.binary_history import read_recorded
 from ..module_utils._member.binary_test import start_test
 from ..module_utils._node.flags import execution_url

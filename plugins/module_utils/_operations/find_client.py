@@ -13,7 +13,7 @@ from .._system.errors import HaError
 
 
 def find_client_unit(member: Member) -> str:
-    """Return the unit at the Engine API, or else the recorded one. Raises HaError with a reason that ends a sentence."""
+    """Return the unit at the Engine API, or else the recorded one. Raises HaError with the reason."""
     client = read_execution_unit(member, "")
     # A backup of a unit that the operator has since replaced would contain outdated data.
     if not client.pid and read_facts(member.execution_url("eth_url"))["height"] is not None:

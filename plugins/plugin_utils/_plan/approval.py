@@ -150,7 +150,11 @@ def plan_run(run: Run) -> PlanResult:
 def _advise_on_self_repair(run: Run, facts: t.Mapping[str, HostFacts]) -> str:
     """Suggest evnode_execution_service if self-repair would otherwise leave an abandoned block in a reth."""
     has_forced_inclusion = settings_of(run.sequencer_profile).get("da.forced_inclusion_namespace")
-    if not run.settings.get("evnode_self_repair") or has_forced_inclusion or run.settings.get("evnode_execution_service"):
+    if (
+        not run.settings.get("evnode_self_repair")
+        or has_forced_inclusion
+        or run.settings.get("evnode_execution_service")
+    ):
         return ""
     # Without the setting, self-repair finds a managed client in the record of its peers.
     units = {
@@ -166,11 +170,11 @@ def _advise_on_self_repair(run: Run, facts: t.Mapping[str, HostFacts]) -> str:
     )
 
 
-def _proxy_choices(run: Run) -> dict[str, t.Any]:
+def _proxy_choices(run: Run) -> dict[str, object]:
     """Nothing for a feature that is off, so that the fingerprints of earlier releases stay valid."""
     if not run.settings.get("evnode_client_proxy"):
         return {}
-    choices = {"proxy_ports": run.settings.get("evnode_proxy_ports")}
+    choices: dict[str, object] = {"proxy_ports": run.settings.get("evnode_proxy_ports")}
     if run.sequencer_profile["execution"] and run.settings.get("evnode_proxy_local_filters"):
         choices["local_filters"] = True
     return choices

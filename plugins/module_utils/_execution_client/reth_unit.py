@@ -6,14 +6,14 @@
 
 from __future__ import annotations
 
-from .._execution_client.source import find_unit
+from .._facts.client_unit import kind_of, read_unit
+from .._facts.discovery import Host
 from .._member.client_peers import is_managed_client
 from .._node.client_flags import PERSISTENCE_FLAGS, REBUILD_BLOCK_FLAG, UNWIND_FLAG, parse_flags
 from .._system.errors import HaError
 from .._system.paths import UNITS
 from .._types.host_facts import RethUnit
-from .client_unit import kind_of, read_unit
-from .discovery import Host
+from .source import find_unit
 
 _CHECKED_FLAGS = (REBUILD_BLOCK_FLAG, UNWIND_FLAG, *PERSISTENCE_FLAGS)
 """Other flags may contain secrets."""
@@ -25,7 +25,7 @@ def read_reth(named_unit: str, engine_url: str) -> RethUnit | None:
         unit = named_unit or find_unit(engine_url, Host())
         raw, _root = read_unit(unit)
         is_managed = is_managed_client(unit, UNITS)
-    except HaError:
+    except (HaError, OSError):
         return None
     kind = kind_of(raw["binary"])
     if not kind or kind.word != "reth":

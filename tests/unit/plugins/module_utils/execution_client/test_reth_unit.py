@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import reth_unit
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._execution_client import reth_unit
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 ARGUMENTS = ["node", "--p2p-secret-key-hex=secret", "--engine.persistence-threshold", "0", "--http"]
