@@ -14,3 +14,6 @@ bugfixes:
   - >-
     On an EVM chain, ``backup``, ``rebuild`` and the rotation of the JWT secret were refused without ``evnode_execution_service``.
     They now find the client's unit as the migration does.
+  - >-
+    If ``restart``, ``lead`` or ``drill`` removes an abandoned block, it prints a warning with the block and the member. The report lists
+    it too, in JSON as ``repairs``.

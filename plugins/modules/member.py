@@ -256,6 +256,11 @@ restart_reason:
   description: Why the node was restarted, or needs a restart. Empty if it does not.
   returned: if O(state=joined) or O(state=restart_checked)
   type: str
+repairs:
+  description: A sentence for each abandoned block that was removed from the execution client. Each is also a warning.
+  returned: if O(state=joined) or O(state=leadership_transferred) has removed a block
+  type: list
+  elements: str
 client_unit:
   description: The execution client's unit, without the C(.service) suffix. V(null) if it was not found.
   returned: if O(state=client_found)

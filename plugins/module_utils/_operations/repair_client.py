@@ -11,6 +11,7 @@ from .._member.abandoned_block import find_rejected_height
 from .._member.client_peers import read_peers
 from .._member.member import Member
 from .._member.unwind import unwind_head
+from .._system import journal
 from .._system.errors import HaError
 from .._system.playbook import playbook_command
 from .._system.process import Runner
@@ -39,3 +40,19 @@ def repair_client(member: Member, height: int, run: Runner, clock: Clock) -> Non
             f"{problem}, and {exc.message.rstrip('.')}. Run {playbook_command('rebuild')} "
             f"-e evnode_rebuild={member.name} -e evnode_seed=copy"
         ) from exc
+
+
+def read_repairs(member: Member) -> dict[str, str]:
+    """Return a sentence for each block that this run has removed from the execution client, by its time."""
+    if not member.profile.get("execution"):
+        return {}
+    try:
+        entries = journal.read_recent(member.journal)
+    except (HaError, OSError):  # a repair writes to the journal first, so there was none
+        return {}
+    return {
+        entry["at"]: f"Removed the abandoned block {entry['height']} from the execution client of {member.name}. "
+        "The cluster has committed another block at that height."
+        for entry in entries
+        if (entry.get("event"), entry.get("run")) == ("unwound", member.run)
+    }

@@ -541,12 +541,12 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "restart_checked": check_pending_restart,
     "client_found": find_client,
     "data_moved": empty_data,
-    "joined": join_cluster,
+    "joined": lambda member, check: _report_repairs(join_cluster, member, check),
     "services_installed": install_services,
     "guarded": install_guard,
     "unguarded": remove_protections,
     "fault_injected": inject_fault,
-    "leadership_transferred": give_up_leadership,
+    "leadership_transferred": lambda member, check: _report_repairs(give_up_leadership, member, check),
     "leading": check_leading,
     "da_caught_up": wait_for_da,
     "firewall_read": read_firewall,
@@ -559,6 +559,32 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "absent": remove_joiner,
     "uninstalled": uninstall_collection,
 }
+
+
+def _report_repairs(step: t.Callable[[Member, bool], StateResult], member: Member, check: bool) -> StateResult:
+    """Run a step that waits for the node, and report the abandoned blocks that it removes, also if it then fails."""
+    from .repair_client import read_repairs
+
+    earlier = read_repairs(member)
+
+    def list_new() -> list[str]:
+        return [sentence for at, sentence in read_repairs(member).items() if at not in earlier]
+
+    try:
+        result = step(member, check)
+    except HaError as exc:
+        if repairs := list_new():
+            raise HaError(" ".join([*repairs, exc.message])) from exc
+        raise
+    repairs = list_new()
+    if not repairs:
+        return result
+    # As warnings too, because every stdout callback prints those.
+    return result._replace(
+        changes=[*result.changes, *repairs],
+        returned={**result.returned, "repairs": repairs},
+        warnings=[*result.warnings, *repairs],
+    )
 
 
 def _describe_switch(change: _mode.Change) -> list[str]:

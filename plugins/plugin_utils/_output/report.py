@@ -84,6 +84,7 @@ class Report(t.TypedDict):
     program: Mapping[str, str | None]
     well: bool
     failures: Sequence[str]
+    repairs: Sequence[str]
     missing_protections: Sequence[MissingProtection]
     next_steps: Sequence[str]
     handovers: Sequence[HandoverReport]
@@ -189,6 +190,7 @@ def report(
         },
         "well": not has_failed,
         "failures": _failures(stages, checked),
+        "repairs": stages.repairs,
         "missing_protections": closing.get("missing_protections") or [],
         "next_steps": closing.get("next_steps") or [],
         "handovers": handovers,

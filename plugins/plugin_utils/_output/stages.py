@@ -34,6 +34,7 @@ class TaskData(t.TypedDict, total=False):
     changed: bool
     failed: bool
     warnings: Sequence[str]
+    repairs: Sequence[str]
     results: Sequence[Mapping[str, object]]
     diff: object
     about: str
@@ -105,6 +106,8 @@ class Stages:
         """Its first sentences, empty if the health could not be computed."""
         self.resumed = False
         """Whether this run has ended an outage."""
+        self.repairs: list[str] = []
+        """A sentence for each block that this run has removed from an execution client."""
         self.tells_of_chain = False
         """Whether this is a run of the collection that has read a chain."""
 
@@ -137,6 +140,7 @@ class Stages:
                 self.health = "\n".join(result.data.get("lines") or [])
                 self.resumed = bool(result.data.get("resumed"))
                 self.health_summary = str((result.data.get("health") or {}).get("summary", ""))
+        self.repairs += result.data.get("repairs") or []
         if result.data.get("changed") and result.host not in stage.changed:
             stage.changed.append(result.host)
         shown = result.data.get("_ansible_verbose_always") and result.data.get("msg")

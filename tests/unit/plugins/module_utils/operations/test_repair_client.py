@@ -11,7 +11,8 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client, Member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import repair_client, restart
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import repair_client, restart, states
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import journal
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 CLUSTER = {"members": [{"name": "a", "raft_address": ""}]}
@@ -42,3 +43,29 @@ def test_a_block_that_may_yet_be_committed_stays_and_no_repair_is_repeated(host,
     with pytest.raises(HaError, match="did not catch up"):
         host.wait()
     assert len(host.unwound) == repairs
+
+
+@pytest.mark.parametrize(
+    ("state", "step"), [("joined", "join_cluster"), ("leadership_transferred", "give_up_leadership")]
+)
+def test_a_step_reports_the_block_that_it_has_removed(monkeypatch, tmp_path, state, step):
+    member, heights = MEMBER._replace(state_dir=str(tmp_path)), [70]
+
+    def unwind(_member, _check):
+        for height in heights:
+            journal.append(member.journal, member.run, "unwound", {"height": height})
+        if 80 in heights:
+            raise HaError("a did not catch up")
+        return states.StateResult([])
+
+    journal.append(member.journal, member.run, "unwound", {"height": 60})  # an earlier step of this run
+    monkeypatch.setattr(states, step, unwind)
+    result = states.STATES[state](member, False)
+    (sentence,) = result.returned["repairs"]
+    assert sentence.startswith("Removed the abandoned block 70 from the execution client of a")
+    assert result.changes == result.warnings == [sentence]
+    heights[:] = []
+    assert states.STATES[state](member, False) == states.StateResult([])
+    heights[:] = [80]
+    with pytest.raises(HaError, match=r"^Removed the abandoned block 80 .* a did not catch up$"):
+        states.STATES[state](member, False)

@@ -106,6 +106,16 @@ def test_handovers_are_in_the_order_in_which_they_happened(cutover: int, order: 
     assert ["99" in handover["blocks"] for handover in handovers] == [False, True], "they were read after the last one"
 
 
+def test_a_removed_block_is_reported() -> None:
+    sentence, run = "Removed the abandoned block 70 from the execution client of node-1.", Stages()
+    task = SimpleNamespace(action="evnode.sequencer_ha.member")
+    run.play("Restart the members")
+    run.ok(SimpleNamespace(host=SimpleNamespace(get_name=lambda: "node-1"), task=task, result={"repairs": [sentence]}))
+    data = report(complete(Decisions, {"chain": CHAIN}), run, "now")
+    assert data["repairs"] == [sentence] and sentence in page(data)
+    assert 'id="repairs"' not in page(report(complete(Decisions, {"chain": CHAIN}), stages(), "now"))
+
+
 def test_downtime_is_drawn_between_its_blocks() -> None:
     shown = page(report(complete(Decisions, {"chain": CHAIN, "cutover": HANDOVER}), stages(), "now"))
     # The last two of the three seconds shown. The line is slightly narrower than the page.
