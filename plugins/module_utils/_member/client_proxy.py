@@ -22,11 +22,15 @@ if t.TYPE_CHECKING:
 PROXY_DIR, RUN_DIR = TrustedPath("/etc/evnode-proxy"), TrustedPath("/run")
 HEALTH_PATH = "/evnode-proxy-health"
 READY, NO_LEADER, NO_ANSWER = "proxy ready", "proxy has no leader", "proxy gets no answer from the leader"
+NOT_CURRENT = "proxy has no current execution client"
 """The responses at HEALTH_PATH."""
+LAST_LEADER_ROUTE, HEAD_ROUTE, ALIVE_ROUTE = "/last-leader", "/leader-head", "/client-alive"
+OWN_CLIENT_ROUTE, CURRENT_ROUTE = "/client-usable", "/client-current"
+"""The routes of the watch service for its member's execution client."""
 KEY_HEADER = "X-Evnode-Proxy-Key"
 PROBE_AGENT, ERROR_HEADER = "evnode-probe", "X-Evnode-Proxy-Error"
 """If a proxy itself responds to a request with this user agent, it sets that header."""
-BACKEND = "leader"
+BACKEND, OWN_CLIENT_BACKEND = "leader", "own-client"
 
 
 class Proxy(t.NamedTuple):
@@ -121,6 +125,15 @@ def proxy_user(unit: str) -> str:
 
 def stats_socket_path(unit: str) -> TrustedPath:
     return join(RUN_DIR, proxy_user(unit), "stats")
+
+
+def config_path(unit: str) -> TrustedPath:
+    return join(proxy_directory(unit), "haproxy.cfg")
+
+
+def has_local_filters(unit: str) -> bool:
+    """Not in the record, because the services of version 1.3.0 fail on an unknown field until they are upgraded."""
+    return f"\nbackend {OWN_CLIENT_BACKEND}".encode() in (read_bytes(config_path(unit)) or b"")
 
 
 def record_path(unit: str) -> TrustedPath:

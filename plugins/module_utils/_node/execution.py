@@ -41,6 +41,10 @@ class UnauthorizedError(ExecutionError):
     """An execution client has rejected the credentials, with HTTP status 401 or 403."""
 
 
+class DownError(ExecutionError):
+    """An execution client has refused or closed the connection."""
+
+
 class RefusedError(ExecutionError):
     """An execution client has returned a JSON-RPC error."""
 
@@ -72,11 +76,22 @@ class ExecutionClient:
         """Return ``height`` and ``hash`` (hex) of a block, or of the latest block if ``height`` is None."""
         return self._block("latest" if height is None else hex(height))
 
+    def height(self) -> int:
+        """Return the height of the latest block, without the cost of listing its transactions."""
+        return self._call_for_number("eth_blockNumber", "height")
+
+    def state_root(self, height: int) -> str | None:
+        block = self._call("eth_getBlockByNumber", [hex(height), False])
+        return bare_hex(block.get("stateRoot")) if isinstance(block, dict) else None
+
     def chain_id(self) -> int:
-        value = self._call("eth_chainId", [])
+        return self._call_for_number("eth_chainId", "chain id")
+
+    def _call_for_number(self, method: str, name: str) -> int:
+        value = self._call(method, [])
         if not isinstance(value, str) or not _HEX.match(value):
             raise ExecutionError(
-                f"{self.url} returned the chain id {printable(repr(value), 80)}, which is not a hex number"
+                f"{self.url} returned the {name} {printable(repr(value), 80)}, which is not a hex number"
             )
         return int(value, 16)
 
@@ -125,9 +140,10 @@ class ExecutionClient:
                 raise error_type(f"{self.url} answered {status} to {method}")
             reply = parse_json(body)
         except http_client.HttpError as exc:
+            failure = DownError if exc.kind in ("refused", "empty") else ExecutionError
             # pylint does not follow the base class of HttpError into another package.
             # pylint: disable-next=bad-exception-cause
-            raise ExecutionError(f"{self.url} did not respond to {method}: {exc.reason}") from exc
+            raise failure(f"{self.url} did not respond to {method}: {exc.reason}") from exc
         except ValueError as exc:
             raise ExecutionError(f"{self.url} did not respond to {method}: {exc}") from exc
         if not isinstance(reply, dict) or reply.get("error"):

@@ -75,6 +75,8 @@ def build_spec(member: Member, *, user: str | None = None) -> install.ServiceSpe
         "others": {other["name"]: other["raft_address"] for other in member.others},
         "p2p_port": read_p2p_port(member.unit, member.config_dir),
     }
+    if client and not config["execution_rpc"]:
+        config["has_execution_client"] = True
     if not _is_sequencer_host(member):
         config["is_sequencer_host"] = False
     if (proxy := read_proxy(member.unit)) and proxy.watch_port != member.watch_port:

@@ -37,6 +37,8 @@ class WatchConfig(t.NamedTuple):
     others: t.Mapping[str, str] = {}
     """The Raft addresses of the other members, by name."""
     p2p_port: int | None = None
+    has_execution_client: bool = False
+    """Set if the chain has one although ``execution_rpc`` is None, because its URL has credentials."""
 
     @property
     def unit(self) -> str:

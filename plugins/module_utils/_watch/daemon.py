@@ -22,7 +22,7 @@ from .._node.execution import ExecutionClient
 from .._node.rpc import NodeClient
 from .._system.daemon import Watchdog, start_logging
 from .._system.trusted_path import TrustedPath, from_unit
-from . import client_probe, fast_failover, gone_peers, reach_probe, stalled_leader
+from . import client_head, client_probe, fast_failover, gone_peers, reach_probe, stalled_leader
 from .admission import Admission
 from .arming import ArmedDuty
 from .config import WatchConfig
@@ -64,13 +64,23 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     history = HistoryRecord(NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S), state_directory)
     tasks: list[t.Awaitable[None]] = []
     clients, reach = client_probe.ClientProbe(config.unit), reach_probe.ReachProbe(config)
-    admission = Admission()
+    admission, head = Admission(), None
+    if config.port and (config.execution_rpc or config.has_execution_client):
+        head = client_head.ClientHead(config)
+        tasks.append(poll_forever("execution client check", head.poll, client_head.POLL_INTERVAL_S))
+        tasks.append(poll_forever("leader height check", head.poll_leader, client_head.LEADER_POLL_INTERVAL_S))
     if config.port:
         tasks.append(poll_forever("client probe", clients.poll, client_probe.POLL_INTERVAL_S))
         tasks.append(poll_forever("port probe", reach.poll, reach_probe.POLL_INTERVAL_S))
     for port in filter(None, (config.port, config.previous_port)):
         server = await HttpServer(
-            config._replace(port=port), history, watchdog.errors, clients=clients, reach=reach, admission=admission
+            config._replace(port=port),
+            history,
+            watchdog.errors,
+            clients=clients,
+            reach=reach,
+            admission=admission,
+            head=head,
         ).start()
         tasks.append(server.serve_forever())
     tasks.append(poll_forever("orphaned block check", _log_new_errors(history.update), _RECORD_INTERVAL_S))

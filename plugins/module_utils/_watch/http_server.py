@@ -26,7 +26,9 @@ from .._node.lag import max_lag
 from .._node.rpc import NodeClient
 from .._system.duties import DutyErrors
 from .._system.errors import HaError
+from . import client_routes
 from .admission import Admission
+from .client_head import ClientHead
 from .client_probe import DRAINED_ROUTE, ClientProbe
 from .config import WatchConfig
 from .leader import LeaderRoute
@@ -57,11 +59,12 @@ class HttpServer:
         clients: ClientProbe | None = None,
         reach: ReachProbe | None = None,
         admission: Admission | None = None,
+        head: ClientHead | None = None,
     ) -> None:
         self._errors, self._clients = errors or DutyErrors(), clients or ClientProbe(config.unit)
-        self._config, leader = config, LeaderRoute(config, admission)
+        self._config, self._leader, self._head = config, LeaderRoute(config, admission), head
         self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
-            "/leader": lambda: (200, "leader\n") if leader.accepts_clients() else (503, "not the leader\n"),
+            "/leader": self._render_leader,
             IN_SYNC_ROUTE: lambda: _render_in_sync(config),
             DRAINED_ROUTE: lambda: (200, "drained\n") if is_drained(config.unit) else (503, "not drained\n"),
             "/metrics": lambda: (200, render_metrics(config, record.history if record else None, self._clients, reach)),
@@ -70,6 +73,11 @@ class HttpServer:
         self._connections: dict[asyncio.StreamWriter, str] = {}
         self._cache: dict[str, tuple[float, asyncio.Future[tuple[int, str]]]] = {}
         self._workers = concurrent.futures.ThreadPoolExecutor(len(self._routes))
+
+    def _render_leader(self) -> tuple[int, str]:
+        if not (self._head and self._head.is_behind) and self._leader.accepts_clients():
+            return 200, "leader\n"
+        return 503, "not the leader\n"
 
     async def start(self) -> asyncio.AbstractServer:
         """Start listening, and return the server."""
@@ -106,6 +114,11 @@ class HttpServer:
         path = rest.partition(" ")[0]
         if path in self._routes:
             status, text = await self._get_response(path)
+        elif self._head and path in client_routes.BY_ROLE:
+            leader_status, _text = await self._get_response("/leader")
+            status, text = client_routes.BY_ROLE[path](self._head, leader_status == 200 and not self._head.is_behind)
+        elif self._head and path in client_routes.OF_CLIENT:
+            status, text = client_routes.OF_CLIENT[path](self._head)
         elif path in self._list_outage_routes():
             status, text = 200, "no answer\n"
         else:

@@ -179,8 +179,9 @@ class StalledLeaderMonitor:
                 client_height = int(self._execution.block(None)["height"])
             except HaError:
                 return "its execution client does not respond"
-            if client_height < chain_height - MAX_LAG_BLOCKS:
-                return f"its execution client is at height {client_height} of {chain_height}"
+            # The node's height was read first, and a node stores only blocks that its client has executed.
+            if client_height < max(height, chain_height - MAX_LAG_BLOCKS):
+                return f"its execution client is at height {client_height} of {max(height, chain_height)}"
         return None
 
     def _choose_successor(self) -> str | None:

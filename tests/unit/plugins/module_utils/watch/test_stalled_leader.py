@@ -79,8 +79,8 @@ def run_monitor(fake_clock, monkeypatch):
 
 @pytest.mark.parametrize(
     ("change", "within_s"),
-    [({"client": None}, 4), ({"client": 0}, 4), ({"chain": 300}, 4), ({}, 9)],
-    ids=["its client hangs", "its client lags", "its node lags", "unknown cause"],
+    [({"client": None}, 4), ({"client": 0}, 4), ({"client": 99}, 4), ({"chain": 300}, 4), ({}, 9)],
+    ids=["its client hangs", "its client lags", "its client lacks one block", "its node lags", "unknown cause"],
 )
 def test_a_stalled_leader_transfers_leadership(run_monitor, fake_clock, change, within_s):
     ((at, successor),) = run_monitor(FakeMember(fake_clock, **change), 15)
