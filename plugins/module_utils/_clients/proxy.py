@@ -35,6 +35,7 @@ from .._system.wait import wait_until
 from .._types.clients import ProxyHost, ProxySpec
 from . import nftables_service, proxy_config, proxy_rules, proxy_units
 from .proxy_host import read_haproxy_version
+from .proxy_servers import HOLD_S
 
 _REACH_TIMEOUT_S = 15.0
 _IN_FLIGHT_S = 0.3
@@ -122,12 +123,14 @@ def start(member: Member, spec: ProxySpec, host: ProxyHost, running: t.Sequence[
             f"The client proxy needs HAProxy. Run '{command}' on this host, or set evnode_client_proxy: false."
         )
     changes, proxy = _ensure_account(unit, check=check), describe(member, spec, host)
-    config = proxy_config.render_config(unit, proxy, read_haproxy_version())
+    config = proxy_config.render_config(
+        unit, proxy, read_haproxy_version(), has_local_filters=spec["has_local_filters"]
+    )
     socket_path, service_path = (join(member.unit_dir, name) for name in (proxy_units.socket_unit(unit), service))
     changed = _find_changed(
         {
             proxy_config.server_state_path(unit): proxy_config.render_server_state(proxy),
-            proxy_config.config_path(unit): config,
+            client_proxy.config_path(unit): config,
             socket_path: proxy_units.render_socket_unit(unit, proxy),
             service_path: proxy_units.render_proxy_unit(unit, haproxy),
         }
@@ -184,7 +187,7 @@ def _restart(unit: str, service: str) -> None:
 def reload(unit: str, proxy: Proxy) -> None:
     """Have HAProxy read its files again, and wait until its old workers have exited."""
     # An old worker would never learn of the next leader, and so fail the requests that it holds.
-    wait_until(lambda: not is_waiting_for_leader(unit, proxy), bool, timeout=proxy_config.HOLD_S, interval=0.2)
+    wait_until(lambda: not is_waiting_for_leader(unit, proxy), bool, timeout=HOLD_S, interval=0.2)
     service = service_unit(PROXY, unit)
     master = systemd.read_main_pid(service)
     if not master:  # it has just exited, and starts with the new configuration

@@ -14,9 +14,11 @@ from .._member.client_proxy import (
     KEY_HEADER,
     NO_ANSWER,
     NO_LEADER,
+    NOT_CURRENT,
     PROBE_AGENT,
     READY,
     Proxy,
+    config_path,
     outage_route,
     proxy_directory,
     stats_socket_path,
@@ -25,23 +27,30 @@ from .._system.files import read_bytes
 from .._system.host_port import bracket_host, join_address
 from .._system.paths import MARK
 from .._system.trusted_path import TrustedPath, join
+from . import proxy_evm
+from .proxy_evm import GATE, IS_WEBSOCKET, LAST_LEADER, WEBSOCKETS
+from .proxy_servers import (
+    HOLD,
+    HOLD_S,
+    RETRY_MS,
+    TRACKING,
+    check_watch_service,
+    define_has_leader,
+    describe_target,
+    is_up,
+    is_usable,
+    limit_unacknowledged,
+    list_servers,
+    prefer_leader,
+)
 from .proxy_sockets import FIRST_DESCRIPTOR, OWN, RELAY, intercept_address, list_sockets
 
-HOLD_S = 28  # less than the 30 s for which clients are told to wait
 STOP_TIMEOUT_S = 10
 MAX_CONNECTIONS = 20000
 HAS_KEEPALIVE_OPTIONS = (2, 4, 12)
-_RETRY_MS = 300
-_PEERED_ACK_TIMEOUT_S = 10
 _BUFFER_BYTES = 65536
 _MAX_HOPS = 60  # below the 101 headers that HAProxy accepts
 _HOP_HEADER, _PORT_HEADER = "X-Evnode-Proxy", "X-Evnode-Proxy-Port"
-_WEBSOCKETS = "websockets"
-_LAST_LEADER = "last-leader"
-_LAST_LEADER_S = 30
-_IS_WEBSOCKET = "{ req.hdr(upgrade) -i websocket }"
-# Only root could listen there, so it refuses. Without any server, HAProxy answers 503 and does not retry.
-_HOLD = "    server hold 127.0.0.1:1 backup no-check"
 _DELAY_DETOURS = [
     "    # While two proxies disagree about the leader, each further hop first waits for one retry.",
     f"    use-server hold if {{ req.hdr_cnt({_HOP_HEADER}) gt 2 }}",
@@ -55,10 +64,6 @@ _MARK_OWN_RESPONSES = [
 _OUTAGE, _FIRST_OUTAGE_ID = "outage", 1000
 
 
-def config_path(unit: str) -> TrustedPath:
-    return join(proxy_directory(unit), "haproxy.cfg")
-
-
 def server_state_path(unit: str) -> TrustedPath:
     return join(proxy_directory(unit), "all-down.state")
 
@@ -69,20 +74,33 @@ def exposes_key(unit: str) -> bool:
     return "stats socket" in config and proxy_key.key_path(unit) in config
 
 
-def render_config(unit: str, proxy: Proxy, version: tuple[int, ...]) -> str:
-    sections = [_render_global(unit), _render_defaults(version), _render_clients(proxy), _render_leader(proxy)]
+def render_config(unit: str, proxy: Proxy, version: tuple[int, ...], *, has_local_filters: bool = False) -> str:
+    clients = _render_clients(proxy, has_local_filters=has_local_filters)
+    sections = [_render_global(unit), _render_defaults(version), clients, _render_leader(proxy)]
     if proxy.has_execution_client:
-        sections.append(_render_websockets(proxy))
+        sections.append(proxy_evm.render_websockets(proxy))
     if proxy.is_peered:
-        sections.append(_render_last_leader(proxy))
+        sections.append(proxy_evm.render_last_leader(proxy))
     if proxy.loopback_ports:
-        sections.append(_render_relayed(unit, proxy, BACKEND))
-        if proxy.has_execution_client:
-            sections.append(_render_relayed(unit, proxy, _WEBSOCKETS))
+        sections += [_render_relayed(unit, proxy, backend) for backend in _list_backends(proxy)]
         sections += [_render_relay(proxy), *(_render_loopback(proxy, port) for port in proxy.loopback_ports)]
+    if has_local_filters:
+        sections += [proxy_evm.render_own_client(proxy, port) for port in proxy.ports]
+    if proxy.has_execution_client:
+        sections += proxy_evm.render_checks(unit, proxy, has_local_filters=has_local_filters)
     sections += [_render_outage(proxy, port) for port in proxy.ports]
     sections.append(_render_stats(unit))  # last, because the state file has the numbers of the backends
     return "\n".join([MARK, *("\n".join([*lines, ""]) for lines in sections)])
+
+
+def _list_backends(proxy: Proxy) -> dict[str, str]:
+    """Return the backends that choose among the members, each with its condition. The first match applies."""
+    backends = {}
+    if proxy.has_execution_client:
+        backends[WEBSOCKETS] = IS_WEBSOCKET
+    if proxy.is_peered:
+        backends[LAST_LEADER] = f"!has_leader {proxy_evm.define_last_leader(proxy)[1]}"
+    return {**backends, BACKEND: "TRUE"}
 
 
 def _render_global(unit: str) -> list[str]:
@@ -114,8 +132,8 @@ def _render_defaults(version: tuple[int, ...]) -> list[str]:
         "    timeout tunnel 24h",
         "    timeout check 2s",
         f"    # Hold a request for {HOLD_S} s. Only a failed TCP handshake is retried, so none is sent twice.",
-        f"    timeout connect {_RETRY_MS}ms",
-        f"    retries {HOLD_S * 1000 // _RETRY_MS}",
+        f"    timeout connect {RETRY_MS}ms",
+        f"    retries {HOLD_S * 1000 // RETRY_MS}",
         "    retry-on conn-failure",
         "    option redispatch 1",
         "    # A failure on a reused connection is ambiguous, so each request gets its own. Clients have keep-alive.",
@@ -138,31 +156,49 @@ def _bind(proxy: Proxy, *, is_relay: bool) -> list[str]:
     ]
 
 
-def _is_up(backend: str, address: str) -> str:
-    return f"srv_is_up({backend}/{address})"
-
-
-def _render_clients(proxy: Proxy) -> list[str]:
-    addresses, ports = proxy.members.values(), " ".join(map(str, proxy.ports))
-    max_outside = MAX_CONNECTIONS * 4 // 5
-    usable = (BACKEND, _LAST_LEADER) if proxy.is_peered else (BACKEND,)
-    routes = []
+def _render_routes(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
+    routes, backends = proxy_evm.route_to_own_client(proxy) if has_local_filters else [], _list_backends(proxy)
     if proxy.loopback_ports:
         routes.append(f"    acl is_loopback_port dst_port {' '.join(map(str, proxy.loopback_ports))}")
-        if proxy.has_execution_client:
-            routes.append(f"    use_backend {_WEBSOCKETS}-{RELAY} if is_loopback_port {_IS_WEBSOCKET}")
-        routes.append(f"    use_backend {BACKEND}-{RELAY} if is_loopback_port")
-    if proxy.has_execution_client:
-        routes.append(f"    use_backend {_WEBSOCKETS} if {_IS_WEBSOCKET}")
+        routes += [f"    use_backend {name}-{RELAY} if is_loopback_port {when}" for name, when in backends.items()]
+    return [*routes, *(f"    use_backend {name} if {when}" for name, when in backends.items())]
+
+
+def _render_health(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
+    def respond(status: int, text: str, condition: str) -> str:
+        return (
+            f"    http-request return status {status} string '{text}' content-type text/plain"
+            f" if {{ path {HEALTH_PATH} }} {condition}"
+        )
+
+    lines, ready = define_has_leader("has_leader", proxy), ["has_leader"]
     if proxy.is_peered:
-        has_leader = " || ".join(f"{{ {_is_up(BACKEND, address)} }}" for address in addresses)
-        routes.append(f"    use_backend {_LAST_LEADER} unless {has_leader}")
-    health = f"content-type text/plain if {{ path {HEALTH_PATH} }}"
+        definitions, condition = proxy_evm.define_last_leader(proxy)
+        lines += definitions
+        ready.append(condition)
+    for condition in ready:
+        for port in proxy.ports:
+            outage = is_up(f"{_OUTAGE}-{port}", proxy.address)
+            lines.append(respond(503, NO_ANSWER, f"{condition} {{ dst_port {port} }} {{ {outage} }}"))
+        if has_local_filters:
+            lines.append(respond(503, NOT_CURRENT, f"{condition} !{{ {is_usable(GATE)} }}"))
+        lines.append(respond(200, READY, condition))
+    return [*lines, respond(503, NO_LEADER, "TRUE")]
+
+
+def _render_clients(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
+    addresses, ports = proxy.members.values(), " ".join(map(str, proxy.ports))
+    max_outside = MAX_CONNECTIONS * 4 // 5
+    websocket_port = []
+    if proxy.has_execution_client:
+        websocket_port = [
+            "    # The proxy's own port serves both of an execution client's ports.",
+            f"    http-request set-dst-port int({max(proxy.ports)}) if {{ so_name -m beg {OWN}- }} {IS_WEBSOCKET}",
+        ]
     return [
         "frontend clients",
         *_bind(proxy, is_relay=False),
         f"    acl is_member src 127.0.0.0/8 ::1 {' '.join(addresses)}",
-        *(f"    acl is_ready {_is_up(backend, address)}" for backend in usable for address in addresses),
         "    # One client leaves room for others, and all of them for the members.",
         f"    stick-table type ipv6 size {MAX_CONNECTIONS * 5} expire 10s store conn_cur",
         "    tcp-request connection track-sc0 src unless is_member",
@@ -175,102 +211,49 @@ def _render_clients(proxy: Proxy) -> list[str]:
         f"    tcp-request connection set-dst-port int({min(proxy.ports)})"
         f" if {{ so_name -m beg {OWN}- }} !{{ dst_port {ports} }}",
         *_MARK_OWN_RESPONSES,
-        *(
-            f"    http-request return status 503 string '{NO_ANSWER}' {health} is_ready {{ dst_port {port} }}"
-            f" {{ {_is_up(f'{_OUTAGE}-{port}', proxy.address)} }}"
-            for port in proxy.ports
-        ),
-        f"    http-request return status 200 string '{READY}' {health} is_ready",
-        f"    http-request return status 503 string '{NO_LEADER}' {health}",
+        *websocket_port,
+        *_render_health(proxy, has_local_filters=has_local_filters),
         "    # Two proxies that disagree about the leader would pass a request back and forth.",
         f"    http-request deny deny_status 503 if {{ req.hdr_cnt({_HOP_HEADER}) ge {_MAX_HOPS} }}",
         f"    http-request add-header {_HOP_HEADER} 1",
         "    # Only a front end or a proxy on a member has the last word on its client's address.",
         "    http-request add-header X-Forwarded-For %[src] unless is_member { req.hdr(x-forwarded-for) -m found }",
-        *routes,
-        f"    default_backend {BACKEND}",
+        *_render_routes(proxy, has_local_filters=has_local_filters),
     ]
-
-
-def _limit_unacknowledged(*, may_be_held: bool) -> str:
-    """Return the option that ends a request to a host that is gone. HAProxy ignores it in ``default-server``.
-
-    The kernel also counts the time in which another proxy holds a large request, and so does not read it.
-    """
-    return f"tcp-ut {HOLD_S if may_be_held else _PEERED_ACK_TIMEOUT_S}s"
-
-
-def _list_servers(proxy: Proxy) -> list[str]:
-    """A server has no port, so HAProxy uses the one to which the client has connected."""
-    return [
-        f"    server {address} {bracket_host(address)}:+0 source {bracket_host(proxy.source_for(address))}:0"
-        f" {_limit_unacknowledged(may_be_held=not proxy.is_peered)}"
-        for address in proxy.members.values()
-    ]
-
-
-def _check(proxy: Proxy, options: str) -> list[str]:
-    return [
-        "    option httpchk GET /leader",
-        f"    default-server check port {proxy.watch_port} inter {_RETRY_MS}ms rise 1 {options}",
-    ]
-
-
-def _prefer_leader(addresses: list[str]) -> list[str]:
-    return [f"    use-server {address} if {{ {_is_up(BACKEND, address)} }}" for address in addresses]
 
 
 def _render_leader(proxy: Proxy) -> list[str]:
-    return [
+    lines = [
         "# No shutdown-sessions: it would also end the held requests that are connecting to a dead leader.",
         f"backend {BACKEND}",
         *_DELAY_DETOURS,
-        *_check(proxy, "fall 1"),
-        *_list_servers(proxy),
-        _HOLD,
+        *check_watch_service(proxy, "/leader", "fall 1"),
+        *list_servers(proxy),
+        HOLD,
     ]
-
-
-def _render_websockets(proxy: Proxy) -> list[str]:
-    return [
-        "# An execution client outlives its node's leadership. The delay bridges a restart of the watch service.",
-        f"backend {_WEBSOCKETS}",
-        *_check(proxy, "fall 30 on-marked-down shutdown-sessions"),
-        *_prefer_leader(list(proxy.members.values())),
-        *_list_servers(proxy),
-        _HOLD,
-    ]
-
-
-def _render_last_leader(proxy: Proxy) -> list[str]:
-    fall = _LAST_LEADER_S * 1000 // _RETRY_MS
-    return [
-        "# Held requests are released out of order, and a pool drops transactions that are far ahead of their nonce.",
-        "# So between two leaders they go to the last one, which passes them on. Other clients could be behind.",
-        f"backend {_LAST_LEADER}",
-        *_check(proxy, f"fall {fall} observe layer4 error-limit 1 on-error mark-down"),
-        *_list_servers(proxy),
-        _HOLD,
-    ]
+    for address in proxy_evm.list_direct_clients(proxy):
+        lines += proxy_evm.end_if_frozen(address, address, describe_target(proxy, address), is_up(BACKEND, address))
+    return lines
 
 
 def _render_relayed(unit: str, proxy: Proxy, backend: str) -> list[str]:
     """Return the counterpart of ``backend`` that sends requests to the leader's proxy."""
     ports = {proxy.members[name]: relay["port"] for name, relay in proxy.relays.items()}
-    is_for_websockets = backend == _WEBSOCKETS
+    is_for_websockets = backend == WEBSOCKETS
     return [
         f"backend {backend}-{RELAY}",
+        *TRACKING,
         f"    http-request set-header {KEY_HEADER} '%[str({proxy_key.MAP_ENTRY}),map({proxy_key.key_path(unit)})]'",
         f"    http-request set-header {_PORT_HEADER} %[dst_port]",
         *_DELAY_DETOURS,
         *(["    default-server on-marked-down shutdown-sessions"] if is_for_websockets else []),
-        *_prefer_leader(list(ports) if is_for_websockets else []),
+        *prefer_leader(list(ports) if is_for_websockets else []),
         *(
             f"    server {address} {join_address(address, port)} source {bracket_host(proxy.address)}:0"
-            f" track {backend}/{address} {_limit_unacknowledged(may_be_held=True)}"
+            f" track {backend}/{address} {limit_unacknowledged(may_be_held=True)}"
             for address, port in ports.items()
         ),
-        _HOLD,
+        HOLD,
     ]
 
 
@@ -300,13 +283,18 @@ def _render_relay(proxy: Proxy) -> list[str]:
 
 
 def _render_loopback(proxy: Proxy, port: int) -> list[str]:
-    return [
+    service, tracked = join_address(proxy.service_address(port), port), LAST_LEADER if proxy.is_peered else BACKEND
+    lines = [
         "# If this member does not lead, the request goes back to the frontend that holds it for the next leader.",
         f"backend loopback-{port}",
+        *TRACKING,
         f"    http-request del-header {_PORT_HEADER}",
-        f"    server service {join_address(proxy.service_address(port), port)} track {BACKEND}/{proxy.address}",
+        f"    server service {service} track {tracked}/{proxy.address}",
         f"    server clients {intercept_address(proxy, '127.0.0.1', port)} backup",
     ]
+    if proxy.has_execution_client:
+        lines += proxy_evm.end_if_frozen("service", proxy.address, service, proxy_evm.is_serving(proxy))
+    return lines
 
 
 def _render_outage(proxy: Proxy, port: int) -> list[str]:
@@ -317,7 +305,7 @@ def _render_outage(proxy: Proxy, port: int) -> list[str]:
         f"    option httpchk GET {outage_route(port)}",
         f"    server {proxy.address} {bracket_host(proxy.address)}:+0 check port {proxy.watch_port}"
         " inter 1s rise 1 fall 1",
-        _HOLD,
+        HOLD,
     ]
 
 
@@ -338,8 +326,9 @@ def render_server_state(proxy: Proxy) -> str:
     backends = [
         *(
             (number, name, list(proxy.members.values()))
-            for number, name in enumerate((BACKEND, _WEBSOCKETS, _LAST_LEADER), 3)
+            for number, name in enumerate((BACKEND, WEBSOCKETS, LAST_LEADER), 3)
         ),
+        *((number, name, [proxy.address]) for name, number in proxy_evm.DOWN_AT_START.items()),
         *((_FIRST_OUTAGE_ID + port, f"{_OUTAGE}-{port}", [proxy.address]) for port in proxy.ports),
     ]
     lines = [

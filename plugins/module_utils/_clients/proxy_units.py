@@ -6,12 +6,12 @@
 
 from __future__ import annotations
 
-from .._member.client_proxy import Proxy, proxy_table, proxy_user
+from .._member.client_proxy import Proxy, config_path, proxy_table, proxy_user
 from .._system import unit_writer
 from .._system.paths import MARK
 from .._system.service_names import PROXY, PROXY_RULES, service_name
 from .._system.unit_writer import Command, Units
-from .proxy_config import MAX_CONNECTIONS, config_path
+from .proxy_config import MAX_CONNECTIONS
 from .proxy_rules import rules_path
 from .proxy_sockets import list_sockets
 

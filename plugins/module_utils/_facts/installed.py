@@ -11,7 +11,7 @@ import json
 import os
 import typing as t
 
-from .._member.client_proxy import record_path
+from .._member.client_proxy import has_local_filters, record_path
 from .._system import unit_file
 from .._system.errors import HaError
 from .._system.files import read_bytes, read_link
@@ -26,9 +26,12 @@ def read_installed_settings(unit: str, unit_dir: TrustedPath = UNITS) -> Install
     watch, monitor = (_read_argument(join(unit_dir, service_unit(kind, unit))) for kind in (WATCH, DA_MONITOR))
     installed: InstalledSettings = {
         "client_proxy": os.path.exists(record_path(unit)),
+        "local_filters": False,
         "self_repair": None if monitor is None else bool(monitor.get("self_repair")),
         "watch_port": None,
     }
+    with contextlib.suppress(HaError):
+        installed["local_filters"] = has_local_filters(unit)
     if watch is not None:
         installed["watch_port"] = watch["port"] if isinstance(watch.get("port"), int) else 0
     return installed

@@ -16,7 +16,17 @@ from .._node.http_client import HttpError, request, request_unix_socket
 from .._system import socket_priority
 from .._system.errors import HaError
 from .._system.host_port import join_address
-from .client_proxy import BACKEND, HEALTH_PATH, NO_ANSWER, NO_LEADER, READY, Proxy, read_proxy, stats_socket_path
+from .client_proxy import (
+    BACKEND,
+    HEALTH_PATH,
+    NO_ANSWER,
+    NO_LEADER,
+    NOT_CURRENT,
+    READY,
+    Proxy,
+    read_proxy,
+    stats_socket_path,
+)
 
 _TIMEOUT_S = 2.0
 _METRICS_TIMEOUT_S = 1.0
@@ -118,7 +128,7 @@ def probe_client_ports(proxy: Proxy, timeout: float = _TIMEOUT_S) -> bool:
             if exc.kind == "bad_answer" and address == "::":
                 continue  # a host without IPv6 addresses
             raise ProxyError(f"a client of {target} gets no response ({exc.reason})") from exc
-        if reply.body not in (READY.encode(), NO_LEADER.encode(), NO_ANSWER.encode()):
+        if reply.body not in (READY.encode(), NO_LEADER.encode(), NO_ANSWER.encode(), NOT_CURRENT.encode()):
             raise ProxyError(f"a client of {target} reaches this host's own node, because nftables lacks the rules")
         replies.add(reply.body)
     return bool(replies) and NO_LEADER.encode() not in replies

@@ -36,12 +36,16 @@ class Relay(_KeyReplacement):
 
 
 class ProxySpec(t.TypedDict):
-    """See ``Proxy``. ``relays`` is empty unless a port listens on loopback only."""
+    """See ``Proxy``. ``relays`` is empty unless a port listens on loopback only.
+
+    ``has_local_filters``: whether each member's own execution client serves filters and WebSockets.
+    """
 
     ports: t.Sequence[int]
     watch_port: int
     members: t.Mapping[str, str]
     is_peered: bool
+    has_local_filters: bool
     relays: t.Mapping[str, Relay]
 
 

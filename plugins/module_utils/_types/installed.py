@@ -13,5 +13,6 @@ class InstalledSettings(t.TypedDict):
     """A value is None if the operator has masked its service, so that no run can change it."""
 
     client_proxy: bool
+    local_filters: bool
     self_repair: bool | None
     watch_port: int | None

@@ -17,8 +17,8 @@ from .._run.chain import Endpoint
 from .._run.registered import Result
 from .._run.run import Run
 from .hosts import MANUAL, list_parts, read_hosts
-from .peers import check_peers, plan_peers
-from .proxy import PORT_NOT_NAMED, ProxyPlan, plan_proxy, reserved_ports
+from .peers import check_peers, plan_peers, will_be_peered
+from .proxy import PORT_NOT_NAMED, ProxyPlan, format_port_setting, plan_proxy, reserved_ports
 
 FOLLOW_THE_LEADER = (
     "Clients must follow the leader: a follower accepts transactions, but does not include them until it leads."
@@ -136,4 +136,26 @@ def describe_routing(run: Run, future_clients: Collection[str]) -> str:
     ]
     if plan_peers(run) and not any(check_peers(run, future_clients)):
         sentences.append("The execution clients become peers, so each of them passes transactions on to the leader.")
-    return " ".join(sentences) or f"{FOLLOW_THE_LEADER} See {MANUAL}"
+    sentences = sentences or [f"{FOLLOW_THE_LEADER} See {MANUAL}"]
+    if run.sequencer_profile["execution"]:
+        sentences += _describe_execution_routes(run, proxy)
+    return " ".join(sentences)
+
+
+def _describe_execution_routes(run: Run, proxy: ProxyPlan) -> Iterator[str]:
+    is_peered = will_be_peered(run)
+    if proxy.spec and is_peered and run.settings.get("evnode_proxy_local_filters"):
+        yield "Filters and WebSockets stay with the member that a client calls, so a load balancer must be sticky."
+    elif proxy.spec and is_peered:
+        yield "Filters and WebSockets end at each leader change. To keep them, set evnode_proxy_local_filters: true."
+    elif not is_peered:
+        yield "Filters and WebSockets end at each leader change, because the execution clients are not peers."
+    if proxy.bypassed:
+        setting = format_port_setting({*proxy.bypassed, *(proxy.spec["ports"] if proxy.spec else ())})
+        yield (
+            f"TCP port {', '.join(map(str, proxy.bypassed))} listens on loopback only, so no proxy protects its "
+            f"clients from a member that is cut off or behind. For that, set {setting}."
+        )
+    if is_peered and (proxy.spec or proxy.bypassed):
+        port = read_hosts(run)[run.sequencer]["proxy"]["relay"]["port"]
+        yield f"Point nginx and other programs on a member at 127.0.0.1:{port}, or they bypass the proxy."

@@ -57,7 +57,8 @@ class ProxyPlan(t.NamedTuple):
     """``spec`` is None if there must be no proxy. ``running``: the members whose client ports are open.
 
     ``relayed``: the intercepted ports that listen on loopback only. ``left_out``: further ports that it could take, but
-    does not, because evnode_proxy_ports is unset and the installed proxy lacks them.
+    does not, because evnode_proxy_ports is unset and the installed proxy lacks them. ``bypassed``: the loopback ports
+    of peered execution clients that it leaves alone.
     """
 
     spec: ProxySpec | None = None
@@ -65,6 +66,7 @@ class ProxyPlan(t.NamedTuple):
     findings: t.Sequence[Finding] = ()
     relayed: t.Sequence[int] = ()
     left_out: t.Sequence[int] = ()
+    bypassed: t.Sequence[int] = ()
 
 
 def reserved_ports(run: Run) -> dict[int, str]:
@@ -97,7 +99,7 @@ def plan_proxy(run: Run) -> ProxyPlan:
     left_out = ports.keep_installed() if run.settings.is_unset("evnode_proxy_ports") else []
     findings = list(ports.check())
     if not ports.usable and not is_blocked(findings):
-        return ProxyPlan(findings=findings)
+        return ProxyPlan(findings=findings, bypassed=sorted(ports.bypassed))
     # Until the old cluster is rolled back, a member that is being removed may be its leader.
     members = {node_id: host_of(address) for node_id, address in run.chain["taken_out"].items()}
     members = {name: address for name, address in members.items() if address not in run.addresses.values()}
@@ -107,10 +109,11 @@ def plan_proxy(run: Run) -> ProxyPlan:
         "watch_port": run.settings.get("evnode_watch_port"),
         "members": {**members, **run.addresses},
         "is_peered": are_all_peered(run),
+        "has_local_filters": are_all_peered(run) and run.settings.get("evnode_proxy_local_filters"),
         "relays": {name: host["relay"] for name, host in hosts.items()} if relayed else {},
     }
     findings += check_hosts(hosts, is_peered=is_peered)
-    return ProxyPlan(spec, list(ports.listening), findings, relayed, left_out)
+    return ProxyPlan(spec, list(ports.listening), findings, relayed, left_out, sorted(ports.bypassed))
 
 
 class _Ports:
@@ -131,9 +134,11 @@ class _Ports:
         if not self.listening:
             self.loopback = {port for host in hosts.values() for port in host["relayed"]}
         candidates = chosen or (served if self.listening else intercepted)
-        # Every execution client passes transactions on, so a front end can keep using its own.
-        self._is_needless = is_peered and bool(candidates) and candidates <= self.loopback
-        candidates = candidates - self.loopback if is_peered else candidates
+        # Every execution client passes transactions on, so a front end can keep using its own unless its port is named.
+        named = chosen or {port for host in hosts.values() for port in host["relayed"]}
+        self.bypassed = candidates & self.loopback - named if is_peered else set()
+        self._is_needless = bool(candidates) and candidates <= self.bypassed
+        self._is_peered, candidates = is_peered, candidates - self.bypassed
         self._required = chosen | intercepted
         self._problems = {port: problem for port in sorted(candidates) if (problem := self._find_problem(port))}
         self._unnamed = (candidates & self.loopback) - chosen - self._problems.keys()
@@ -166,7 +171,7 @@ class _Ports:
                 return f"on {name}, {problem}"
             if ports[port]["is_loopback"] and port not in self.loopback:
                 return f"on {name}, it listens on loopback only, unlike on other members"
-            if port in self.loopback and not self._hosts[name]["local"]["can_route"]:
+            if port in self.loopback and not self._is_peered and not self._hosts[name]["local"]["can_route"]:
                 return f"on {name}, it listens on loopback only, where the proxy cannot tell the node from its clients"
         return None
 

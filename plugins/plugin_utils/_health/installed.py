@@ -24,6 +24,7 @@ from .._run.running_nodes import instrumentation_ports, profiles_of
 
 _REMOVAL = {
     "evnode_client_proxy": "false removes the proxy",
+    "evnode_proxy_local_filters": "false sends filters and WebSockets to the leader",
     "evnode_self_repair": "false turns it off",
     "evnode_watch_port": "0 closes the port, or selects 9310 with the proxy or self-repair",
 }

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 
 from ...module_utils._types.installed import InstalledSettings
 
-KEPT_SETTINGS = ("evnode_client_proxy", "evnode_self_repair", "evnode_watch_port")
+KEPT_SETTINGS = ("evnode_client_proxy", "evnode_self_repair", "evnode_watch_port", "evnode_proxy_local_filters")
 """``evnode_proxy_ports`` is kept by ``plan_proxy``: the hosts record the ports, but not whether they were chosen."""
 
 
@@ -24,6 +24,7 @@ def merge_installed(hosts: Mapping[str, InstalledSettings], clusters: Mapping[st
     ports = [int(host["watch_port"]) for host in read if host["watch_port"]]
     values = {
         "evnode_client_proxy": any(host["client_proxy"] for host in read),
+        "evnode_proxy_local_filters": any(host["local_filters"] for host in read),
         "evnode_self_repair": any(host["self_repair"] for host in read),
         "evnode_watch_port": statistics.mode(ports or [0]),
     }

@@ -65,6 +65,7 @@ RULES = {
     "evnode_overrides": Rules(planned="overrides"),
     "evnode_program": Rules(),
     "evnode_program_sha256": Rules(),
+    "evnode_proxy_local_filters": Rules(alike=True),
     "evnode_proxy_ports": Rules(alike=True),
     # Raft and the handover use this port and the next one.
     "evnode_raft_port": Rules(alike=True, planned="raft_port", limits=(1, 65534)),

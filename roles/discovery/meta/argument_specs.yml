@@ -173,6 +173,12 @@ argument_specs:
         type: list
         elements: int
         default: []
+      evnode_proxy_local_filters:
+        description: With the proxy and peered execution clients, whether the member that a client calls serves its filters
+          and WebSockets, so that they survive a leader change. A load balancer must then be sticky. If unset, an
+          installed proxy keeps its value.
+        type: bool
+        default: false
       evnode_execution_peering:
         description: Whether the members' execution clients are devp2p peers, so that a transaction that is sent to any of
           them reaches the leader. A cluster that was created without peering gets it only if the inventory sets this.

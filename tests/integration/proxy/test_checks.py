@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy, proxy_config
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.client_path import read_client_path
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
@@ -39,12 +39,12 @@ def test_a_working_proxy(make_world, prefix, listen):
 
 def test_the_configuration_is_checked_without_the_sockets(make_world):
     world = make_world(listen="loopback")
-    config = Path(proxy_config.config_path("a")).read_text()
+    config = Path(client_proxy.config_path("a")).read_text()
     proxy.check_config("a", config)
     misplaced_rules = "    use-server clients if FALSE\n" + "    http-request del-header A\n" * 10  # a warning each
     with pytest.raises(HaError, match="unknown keyword"):
         proxy.check_config("a", f"{config}{misplaced_rules}    no-such-keyword\n")
-    assert Path(proxy_config.config_path(world.a.name)).read_text() == config
+    assert Path(client_proxy.config_path(world.a.name)).read_text() == config
 
 
 def test_a_member_that_is_cut_off_fails_the_health_check(make_world):

@@ -83,7 +83,7 @@ class Stage:
             (),
             True,
             list(self.relays),
-            {**spec, "relays": self.relays},
+            {**spec, "relays": self.relays, "has_local_filters": False},
             reading,
             None,
         )

@@ -12,7 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_config, proxy_rules
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import (
+    proxy_rules,
+    proxy_servers,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_peers, drain
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionClient, ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
@@ -230,7 +233,7 @@ def test_a_request_outlasts_a_disagreement_about_the_leader(make_world):
 @pytest.mark.parametrize("options", [{}, {"listen": "loopback"}, {"is_peered": True}], ids=str)
 def test_a_request_that_a_cut_off_leader_never_acknowledges_gets_an_error(make_world, monkeypatch, options):
     for name in ("HOLD_S", "_PEERED_ACK_TIMEOUT_S"):
-        monkeypatch.setattr(proxy_config, name, 3)
+        monkeypatch.setattr(proxy_servers, name, 3)
     world = make_world(**options)
     world.elect("c")
     rule = f"iif eth0 tcp dport {{ {PORTS[0]}, {OWN_PORT} }} tcp flags & syn == 0 drop"
@@ -239,7 +242,7 @@ def test_a_request_that_a_cut_off_leader_never_acknowledges_gets_an_error(make_w
 
 
 def test_a_request_that_fills_the_drained_leaders_buffers_is_held_too(make_world, monkeypatch):
-    monkeypatch.setattr(proxy_config, "_PEERED_ACK_TIMEOUT_S", 1)
+    monkeypatch.setattr(proxy_servers, "_PEERED_ACK_TIMEOUT_S", 1)
     world = make_world()
     world.elect("c")
     with world.c.inside():

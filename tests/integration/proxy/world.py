@@ -29,6 +29,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import client_routes
 from lab.network import inside
 from lab.shell import wait_for
 
@@ -56,6 +57,24 @@ class Received(t.NamedTuple):
     headers: t.Any
 
 
+class ClientHead:
+    """What the watch service of a member knows about its execution client."""
+
+    height, is_behind, is_frozen, is_stale, is_unconfirmed = 1, False, False, False, False
+
+    def is_slow(self):
+        return self.is_frozen
+
+    def is_unusable(self):
+        return self.is_frozen
+
+    def was_current(self):
+        return not self.is_stale
+
+    def is_current(self):
+        return not (self.is_stale or self.is_unconfirmed or self.is_behind)
+
+
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
@@ -63,11 +82,19 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\n\r\n" % status)
 
     def do_GET(self):
+        head = self.server.world.heads[self.server.name]
+        is_leader = self.server.name == self.server.world.leader and not head.is_behind
+        if self.path in client_routes.BY_ROLE:
+            self.reply(client_routes.BY_ROLE[self.path](head, is_leader)[0])
+            return
+        if self.path in client_routes.OF_CLIENT:
+            self.reply(client_routes.OF_CLIENT[self.path](head)[0])
+            return
         if self.server.server_address[1] == WATCH_PORT and self.path != "/leader":
             self.reply(200 if (self.server.name, self.path) in self.server.world.watch_routes else 404)
             return
         if not self.headers.get("Upgrade"):
-            self.reply(200 if self.server.name == self.server.world.leader else 503)
+            self.reply(200 if is_leader else 503)
             return
         self.wfile.write(
             b"HTTP/1.1 101 X\r\nUpgrade: websocket\r\nConnection: upgrade\r\n"
@@ -87,6 +114,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if len(body) == length:
             port = self.server.server_address[1]
             self.server.world.received.append(Received(self.server.name, port, body, self.headers))
+        if body == b"slow":
+            self.server.world.may_answer.wait(300)
         self.close_connection = body == b"no reply"
         if not self.close_connection:
             self.reply(202)
@@ -129,7 +158,7 @@ class Host:
         self.address, self.netns = proxy.address, world.plug([proxy.address, other_address])
         with self.inside():
             self.services = [Server(world, name, *listener) for listener in proxy.listeners]
-            Server(world, name, self.address, WATCH_PORT)
+            self.watch = Server(world, name, self.address, WATCH_PORT)
             self.sockets = [self._listen(sock.address) for sock in proxy_sockets.list_sockets(proxy)]
             nftables.load_rules(proxy_rules.render_rules(name, proxy))
         runtime = Path(client_proxy.stats_socket_path(name)).parent
@@ -137,7 +166,10 @@ class Host:
         os.chown(runtime, PROXY_UID, PROXY_UID)
         Path(client_proxy.record_path(name)).write_text(json.dumps(proxy._asdict()))
         Path(proxy_config.server_state_path(name)).write_text(proxy_config.render_server_state(proxy))
-        Path(proxy_config.config_path(name)).write_text(proxy_config.render_config(name, proxy, read_haproxy_version()))
+        config = proxy_config.render_config(
+            name, proxy, read_haproxy_version(), has_local_filters=world.has_local_filters
+        )
+        Path(client_proxy.config_path(name)).write_text(config)
         self.start()
 
     def inside(self):
@@ -156,7 +188,7 @@ class Host:
         fds = [sock.fileno() for sock in self.sockets]
         account = ["setpriv", f"--reuid={PROXY_UID}", f"--regid={PROXY_UID}", "--clear-groups"]
         master = ["-W"] if self.world.can_reload else []
-        command = [*account, "haproxy", *master, "-db", "-f", proxy_config.config_path(self.name)]
+        command = [*account, "haproxy", *master, "-db", "-f", client_proxy.config_path(self.name)]
         with self.inside():
             launcher = [sys.executable, "-IS", "-c", _LAUNCHER, ",".join(map(str, fds))]
             self.haproxy = self.world.spawn(*launcher, *command, pass_fds=fds, start_new_session=True)
@@ -176,6 +208,15 @@ class Host:
     def stats(self, backend, server):
         rows = proxy_probe.read_stats(self.name, self.proxy)
         return next(row for row in rows if (row["# pxname"], row["svname"]) == (backend, server))
+
+    def wait_until(self, backend, member, wanted):
+        """Wait for the state of a server: UP, NOLB (it keeps its connections, and gets no new ones) or DOWN."""
+
+        def differs():
+            status = self.stats(backend, member.address)["status"]
+            return None if status.startswith(wanted) else status
+
+        wait_for(f"{backend}/{member.name} {wanted}", differs, timeout=60, interval=0.05)
 
     def connect(self, address, port=PORTS[0], timeout=30):
         """Connect as a program on this host."""
@@ -213,8 +254,20 @@ class Host:
 class World:
     """By default the client connects to member a, and c leads. ``listen``: wildcard, private or loopback."""
 
-    def __init__(self, stack, prefix, *, listen="private", is_peered=False, is_evm=True, can_reload=False):
-        self.can_reload = can_reload
+    def __init__(
+        self,
+        stack,
+        prefix,
+        *,
+        listen="private",
+        is_peered=False,
+        is_evm=True,
+        can_reload=False,
+        has_local_filters=False,
+    ):
+        self.can_reload, self.has_local_filters = can_reload, has_local_filters
+        self.heads, self.may_answer = {name: ClientHead() for name in "abc"}, threading.Event()
+        stack.callback(self.may_answer.set)
         self.stack, self.leader, self.received, self.prefix = stack, "c", [], prefix
         self.watch_routes, self.silent = set(), set()
         self.inner_prefix, self.client_address = "fd00:88::" if ":" in prefix else "10.87.254.", f"{prefix}9"

@@ -34,7 +34,11 @@ def test_example_inventory_shows_a_few_settings_with_their_defaults() -> None:
     defaults, example = (ASSIGNMENT.findall((CHECKOUT / text).read_text(encoding="utf-8")) for text in texts)
     assert 1 < len(example) <= 10
     # Off by default, so that an upgrade of the collection reroutes no client and restarts no node.
-    assert {name for _line, name in set(example) - set(defaults)} == {"evnode_client_proxy", "evnode_self_repair"}
+    assert {name for _line, name in set(example) - set(defaults)} == {
+        "evnode_client_proxy",
+        "evnode_proxy_local_filters",
+        "evnode_self_repair",
+    }
 
 
 def test_defaults_are_the_documented_ones() -> None:

@@ -23,7 +23,7 @@ def test_current_units(host, read, monkeypatch, self_repair, port):
     monkeypatch.setattr(da_monitor_service, "list_start_files", lambda _member: {"home": ("/it's 100% $é", 4)})
     host.member = host.member._replace(self_repair=self_repair, watch_port=port)
     host.install()
-    assert read() == {"client_proxy": False, "self_repair": self_repair, "watch_port": port}
+    assert read() == {"client_proxy": False, "local_filters": False, "self_repair": self_repair, "watch_port": port}
 
 
 def test_units_of_earlier_releases(host, read):
@@ -32,11 +32,11 @@ def test_units_of_earlier_releases(host, read):
     host.path("da").write_text(f"{start} chain\n")
     (host.directory / "chain").mkdir()
     (host.directory / "chain" / "proxy.json").touch()
-    assert read() == {"client_proxy": True, "self_repair": False, "watch_port": 9400}
+    assert read() == {"client_proxy": True, "local_filters": False, "self_repair": False, "watch_port": 9400}
 
 
 @pytest.mark.parametrize("damaged", [b"", b"\xff", b"[Service]\nExecStart=/bin/sleep 5"])
 def test_a_damaged_unit_has_no_setting_and_a_masked_one_cannot_get_any(host, read, damaged):
     host.path("watch").write_bytes(damaged)
     host.path("da").symlink_to("/dev/null")
-    assert read() == {"client_proxy": False, "self_repair": None, "watch_port": 0}
+    assert read() == {"client_proxy": False, "local_filters": False, "self_repair": None, "watch_port": 0}

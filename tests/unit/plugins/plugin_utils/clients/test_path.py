@@ -98,11 +98,25 @@ def test_an_application_without_an_open_port_does_not_lose_its_proxy():
     assert results(with_proxy({"ports": [], "intercepted": [8545]})) == [("proxy-port-refused", "block")]
 
 
-@pytest.mark.parametrize("named", [[], [8545]])
-def test_peered_clients_need_no_proxy_for_a_loopback_port(named):
-    host = {"proxy": {"ports": [LOCAL]}, "peer": {"is_managed": True, "enode": "enode://id"}}
-    run = make_run([host] * 3, evnode_client_proxy=True, evnode_proxy_ports=named)
-    assert plan_proxy(run).spec is None and results(run) == []
+def with_peers(port, **variables):
+    host = {"proxy": {"ports": [port], "relay": {"port": 9311}}, "peer": {"is_managed": True, "enode": "enode://id"}}
+    return make_run([host] * 3, evnode_client_proxy=True, **variables)
+
+
+def test_peered_clients_get_a_proxy_for_a_loopback_port_only_if_it_is_named():
+    unnamed, named = with_peers(LOCAL), with_peers(LOCAL, evnode_proxy_ports=[8545])
+    assert plan_proxy(unnamed).spec is None and results(unnamed) == results(named) == []
+    assert "set evnode_proxy_ports: [8545]" in describe_routing(unnamed, ())
+    assert plan_proxy(named).relayed == [8545] and "at 127.0.0.1:9311" in describe_routing(named, ())
+
+
+@pytest.mark.parametrize(("is_on", "is_peered"), [(True, True), (True, False), (False, True)])
+def test_filters_stay_local_only_with_the_setting_and_peering(is_on, is_peered):
+    run = with_peers(OPEN, evnode_proxy_local_filters=is_on, evnode_execution_peering=is_peered)
+    text = describe_routing(run, ())
+    assert plan_proxy(run).spec["has_local_filters"] is (is_on and is_peered)
+    assert ("end at each leader change" in text) is not (is_on and is_peered)
+    assert ("127.0.0.1:9311" in text) is is_peered
 
 
 def test_ways_that_cannot_be_routed_are_reported_before_anything_is_intercepted():

@@ -70,7 +70,9 @@ def test_one_warning_names_the_values_that_remove_the_kept_settings():
 
 
 def test_the_example_inventory_gets_no_warning():
-    assert "WARNING" not in str(status({**ALL_ON, "watch_port": 9310}, PROXY | REPAIR)["lines"])
+    assert "WARNING" not in str(
+        status({**ALL_ON, "watch_port": 9310}, PROXY | REPAIR | {"evnode_proxy_local_filters": True})["lines"]
+    )
     assert describe_kept_settings(with_proxy({"ports": [OPEN], "intercepted": [8545]})) == []
 
 

@@ -11,9 +11,9 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.installed
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.action.test_decide import GROUPS, NAMES, PROFILE, RAFT, run_decision
 
-ALL_ON = {"client_proxy": True, "self_repair": True, "watch_port": 9320}
-ALL_OFF = {"client_proxy": False, "self_repair": False, "watch_port": 0}
-KEPT, DEFAULTS = [True, True, 9320], [False, False, 0]
+ALL_ON = {"client_proxy": True, "local_filters": True, "self_repair": True, "watch_port": 9320}
+ALL_OFF = {"client_proxy": False, "local_filters": False, "self_repair": False, "watch_port": 0}
+KEPT, DEFAULTS = [True, True, 9320, True], [False, False, 0, False]
 MEMBER, NEW = (RAFT, ALL_ON), ({"mode": "absent"}, ALL_OFF)
 FORMER = ({"mode": "follower", "cluster": 1}, ALL_ON)
 ROLLED_BACK = [({**PROFILE, "cluster": 1}, ALL_ON), FORMER, FORMER]
@@ -43,8 +43,8 @@ def test_every_run_on_a_cluster_keeps_them(tag):
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
-        ({"evnode_client_proxy": "false"}, [False, True, 9320]),
-        ({"evnode_watch_port": 0}, [True, True, 9310]),
+        ({"evnode_client_proxy": "false"}, [False, True, 9320, True]),
+        ({"evnode_watch_port": 0}, [True, True, 9310, True]),
         (dict(zip(KEPT_SETTINGS, DEFAULTS, strict=True)), DEFAULTS),
     ],
 )
