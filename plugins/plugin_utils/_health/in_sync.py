@@ -152,6 +152,7 @@ def why_not_in_sync(name: str, status: Status, tip: Tip) -> Finding | None:
     return (
         _abandoned_block(name, status, tip)
         or _unit_problem(name, status)
+        or _silent_client(name, status)
         or _node_problem(name, status, tip)
         or client_problem(name, status, tip.max_lag, tip.height)
     )
@@ -261,6 +262,11 @@ def _remedy_for_error(status: Status) -> tuple[str, str | None] | None:
         remedy = f"Make sure that the inventory has a valid value, then run {typed_command('restart')} to apply it."
         return remedy, "restart"
     return None
+
+
+def _silent_client(name: str, status: Status) -> Finding | None:
+    """It is the cause of whatever else the node lacks."""
+    return client_problem(name, status, 0) if "execution" in status["reasons"] else None
 
 
 def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:

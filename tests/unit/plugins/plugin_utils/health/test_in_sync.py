@@ -43,6 +43,7 @@ def gate(results, chain=CHAIN):
         ({"execution": {"height": 514}}, "execution-behind"),
         ({"execution": {"height": 520, "syncing": True}}, "execution-behind"),
         ({"reasons": {"execution": "refused"}}, "execution-silent"),
+        ({"reasons": {"execution": "timeout"}, "height": 502, "age_s": 18}, "execution-silent"),
     ],
     ids=str,
 )
