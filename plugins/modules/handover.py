@@ -68,6 +68,16 @@ options:
         other members have are lost.
     type: bool
     default: false
+  planned:
+    description:
+      - If O(to=single), whether to abort if the coordinator's execution client has a block above the last one that
+        cannot be removed. Otherwise the handover continues, and the single sequencer produces no blocks.
+    type: bool
+    default: false
+  client_unit:
+    description: The systemd unit of the execution client. By default, the one that serves the node's Engine API.
+    type: str
+    default: ""
   floor:
     description: Height of the highest block known to exist. No member resumes block production below it.
     type: int
@@ -162,6 +172,8 @@ receipt:
       the timestamps of the blocks around the handover.
     - C(healthy) is whether this host has the next block and that block builds on block C(n). If not, C(problem)
       describes what was found. C(leader) is whether this host was the leader at that time.
+    - C(abandoned_block) has the C(height) of a block that had to be removed from the execution client, and the
+      C(error) if that failed.
     - C(parts) contains the duration of each phase in seconds. C(started_at) is the start time of the node's process, as
       a Unix timestamp.
   returned: success
@@ -175,12 +187,15 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._execution_client.reth_unit import read_reth
 from ..module_utils._facts.discovery import fingerprints
 from ..module_utils._handover import launch
 from ..module_utils._handover.settings import Settings
+from ..module_utils._member.client_peers import read_peers
 from ..module_utils._member.drain import MAX_HANDOVER_INTERVAL_S, with_proxy_ports
 from ..module_utils._member.member import profile_of
 from ..module_utils._member.store import member_path
+from ..module_utils._node.client_flags import REBUILD_BLOCK_FLAG
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.host_port import join_address, split_address
 
@@ -193,6 +208,8 @@ SPEC: dict[str, dict[str, t.Any]] = {
     "port": {"type": "int", "required": True},
     "away": {"type": "int", "default": 0},
     "trust": {"type": "bool", "default": False},
+    "planned": {"type": "bool", "default": False},
+    "client_unit": {"type": "str", "default": ""},
     "floor": {"type": "int", "default": 0},
     "profile": {"type": "dict", "required": True},
     "raft_dir": {"type": "path", "required": True},
@@ -241,6 +258,12 @@ def build_settings(params: dict[str, t.Any]) -> Settings:
             node["binary"], node["home"], node["signer"]["path"], node["user"], node["group"], node["unit"]
         ),
     )
+    settings["is_planned"] = params.get("planned", False)
+    if node["execution"]:
+        peers = read_peers(node["unit"])
+        reth = read_reth(params["client_unit"] or (peers.client_unit if peers else ""), node["execution"]["engine_url"])
+        if reth:
+            settings.update(reth_unit=reth["unit"], reth_builds_on_ancestor=REBUILD_BLOCK_FLAG in reth["flags"])
     return Settings.load(settings)
 
 

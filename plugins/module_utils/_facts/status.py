@@ -210,8 +210,12 @@ def collect(
     if is_full:
         reading.read("execution", lambda: _read_execution(query, heights, total, runner))
     client = status["execution"]
-    if client and status["mode"] == Mode.RAFT and not _has_recent_block(status):
-        reading.read("is_head_rejected", lambda: is_head_rejected(unit, client["height"], status["height"], runner))
+    if client and unit and not _has_recent_block(status):
+        has_exited = status["unit_active"] is False
+        reading.read(
+            "is_head_rejected",
+            lambda: is_head_rejected(unit, client["height"], status["height"], runner, has_exited=has_exited),
+        )
     # The lowest limit of any chain. The controller knows the block time, and decides whether this is a lag.
     if (
         query.health

@@ -15,6 +15,7 @@ import time
 import typing as t
 
 from .._member import fence
+from .._member.abandoned_block import is_head_rejected
 from .._member.drain import close_client_ports, wait_for_step_down
 from .._member.drain_mark import set_drained
 from .._member.incomplete_copy import list_directories
@@ -30,6 +31,7 @@ from .._system.process import run as _run
 from .._system.trusted_path import parent
 from .._system.wait import boot_clock
 from . import election, record
+from .client_ahead import ClientAhead
 from .node import NodeUnit, end_holders, free_the_ports
 from .protocol import CLUSTER, SINGLE, Committed, Failed, Frozen, IntakeClosed, Paused, Reached, Returned, Started
 from .refetch import RefetchTimer
@@ -78,6 +80,9 @@ class Machine:
         self._leader_pid = 0
         """The PID of the first leader's node, once it is running."""
         self._restarts_left = 3
+        self.client_ahead = ClientAhead(settings, journal, run)
+        self._abandoned_head: str | None = None
+        """On a participant in a rollback, the hash of a head that its execution client had above block N."""
         self.behind = ""
         """A message about the blocks that this member lacked when it rejoined its cluster."""
 
@@ -350,6 +355,8 @@ class Machine:
             if settings.to == CLUSTER and settings.leads:
                 return Reached(n, digest, self._client_block(n))
             if settings.trust and not settings.leads:
+                if settings.execution_rpc and self._height() == n:
+                    self._abandoned_head = self.client_ahead.find_head(n)
                 record.write(settings, record.PROMISED, n)
                 return Reached(n, "")
             self.unit.remember_start()
@@ -357,7 +364,7 @@ class Machine:
             self.marks["reached"] = boot_clock()
             client_hash = ""
             if settings.to == SINGLE and not settings.leads:
-                client_hash = self._client_block(n)
+                client_hash, self._abandoned_head = self._client_block(n), self.client_ahead.find_head(n)
                 record.write(settings, record.PROMISED, n, block_hash)
             elif settings.member != settings.server:
                 if settings.leads:
@@ -392,6 +399,7 @@ class Machine:
                 if self.settings.to == SINGLE and refetch.is_due(height, head["height"], boot_clock()):
                     # Wait for the stop, so that the next response is from the new process.
                     systemd.stop(self.settings.service, timeout=self.settings.stop_limit, run=self.run)
+                    self._remove_replaced_block(height, n)
                     self.start_node()
                     has_restarted = True
                     self.journal("refetching", {"height": height, "n": n})
@@ -402,12 +410,18 @@ class Machine:
             time.sleep(POLL_INTERVAL_S / 4)
         raise HostError("aborted")
 
+    def _remove_replaced_block(self, stored: int, n: int) -> None:
+        """Another leader may have committed the height of this member's abandoned block, while the cluster ended."""
+        is_ahead = stored < n and self.client_ahead.find_head(stored)
+        if is_ahead and is_head_rejected(self.settings.unit, stored + 1, stored, self.run):
+            self.client_ahead.remove(stored)
+
     def _client_block(self, n: int) -> str:
         """Return the hash of the execution client's block ``n``, or an empty string if there is no client.
 
         In a cutover the client must be exactly at ``n``: the next start would replay blocks on a client that is behind
         its node, and roll back one that is ahead. In a rollback it may be ahead, because a leader may have executed a
-        block that the cluster never committed.
+        block that the cluster never committed. ``commit`` and ``start`` remove that block.
         """
         if not self.settings.execution_rpc:
             return ""
@@ -426,6 +440,11 @@ class Machine:
     def commit(self, n: int, digest: str) -> Committed | Failed:
         """Verify once more that no process on this host can produce a block, then rename the mode link."""
         settings = self.settings
+        # No timeout aborts this step. After the commit, a block above N could be one that the sequencer has committed.
+        if settings.to == SINGLE and self.client_ahead.find_head(n):
+            error = self.client_ahead.remove(n)
+            if error and settings.is_planned:
+                return Failed(f"the execution client of {settings.member} has an abandoned block {n + 1}, and {error}")
         try:
             problem = self._verify_stop() if settings.to == CLUSTER else ""
             if not problem and not os.path.exists(settings.fence):
@@ -535,6 +554,11 @@ class Machine:
                 # yet.
                 self._catch_up(n + 1)
             systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
+        if self._abandoned_head:
+            systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
+            # Otherwise the client has replaced it by now, with a block of the single sequencer.
+            if self.client_ahead.find_head(n) == self._abandoned_head:
+                self.client_ahead.remove(n)
         while True:
             # The coordinator does not repeat ``commit`` after ``done``, so keep retrying here if the disk is full.
             try:
@@ -575,7 +599,10 @@ class Machine:
         try:
             if self._stopping is not None:
                 # A start during the stop would be lost, or would cancel the stop halfway.
-                self._verify_stop()
+                is_stopped = not self._verify_stop()
+                # A sequencer that is stopped while it executes a block discards that block, but its client keeps it.
+                if is_stopped and self._target and self.client_ahead.find_head(self._target):
+                    self.client_ahead.remove(self._target)
             mode_changed = self.mode() != settings.was
             if mode_changed:
                 if settings.was == "raft" and not self._held_hash:

@@ -39,13 +39,18 @@ def restore_script(settings: Settings) -> str:
     """Return the script that systemd runs whenever the handover process exits, so that the node never stays stopped.
 
     It flushes the mode link to disk, removes the fence, starts the node in the link's mode, and opens the client ports.
-    A node that is already running is not affected.
+    A node that is already running is not affected. An execution client is started only if the handover has stopped it.
     """
     lines = [
         f"sync -- {shlex.quote(os.path.dirname(settings.current))} || exit 1",
         f"rm -f -- {shlex.quote(settings.fence)}",
-        f"systemctl start --no-block -- {shlex.quote(settings.service)}",
     ]
+    if settings.reth_unit:
+        client = shlex.quote(f"{settings.reth_unit}.service")
+        lines.append(
+            f"rm -- {shlex.quote(settings.client_stopped)} 2>/dev/null && systemctl start --no-block -- {client}"
+        )
+    lines.append(f"systemctl start --no-block -- {shlex.quote(settings.service)}")
     if settings.intake_ports:
         lines.append(f"{reopen_script(settings.unit)} 2>/dev/null")
     return "\n".join(["#!/bin/sh", *lines, "exit 0", ""])

@@ -120,6 +120,8 @@ class Handover:
         self.receipt["repeats"] = _count_repeated_aborts(stored_receipt, self.settings.run, end)
         self.receipt.update(outcome=end.outcome, reason=end.reason, n=state.n or None, hash=state.hash or None)
         self.receipt["parts"] = self.parts()
+        if self.machine.client_ahead.result:
+            self.receipt["abandoned_block"] = self.machine.client_ahead.result
         if self.machine.behind:
             self.receipt["problem"] = self.machine.behind
         self.write()

@@ -30,6 +30,8 @@ from .protocol import CLUSTER, SINGLE, Limits, Plan
 
 WATCHDOG = 15
 """Seconds without a watchdog notification after which systemd kills the process."""
+UNWIND_S = 420.0
+"""The timeouts for the stop of an execution client, its unwind and its start, together."""
 MIN_BLOCK_WAIT_S = 1.0
 """Limits that count blocks do not shrink below this block time, because polls, disks and networks get no faster."""
 
@@ -62,6 +64,12 @@ class Settings:
     """Whether the operator configured these ports. Otherwise they are closed on a best-effort basis."""
     lazy: bool = False
     execution_rpc: str = ""
+    reth_unit: str = ""
+    """The unit of the execution client, if that is reth."""
+    reth_builds_on_ancestor: bool = True
+    """Whether that client has the flag without which it cannot even replace an empty block."""
+    is_planned: bool = False
+    """Whether the cluster produces blocks, so that an abort is better than a single sequencer that cannot."""
     scrape_interval: float = 1.0
     block_time: float = 1.0
     fingerprints: dict[str, str] = dataclasses.field(default_factory=dict)
@@ -119,8 +127,8 @@ class Settings:
     @property
     def longest(self) -> float:
         """Seconds after which the handover has ended on this host, unless it waits for a lost coordinator."""
-        limits = self.limits
-        return limits.arm + limits.freeze + self.stop_limit * 2 + limits.agree + self.health + WATCHDOG
+        limits, unwind_s = self.limits, UNWIND_S if self.reth_unit else 0
+        return limits.arm + limits.freeze + self.stop_limit * 2 + limits.agree + self.health + WATCHDOG + unwind_s
 
     @property
     def server(self) -> str:
@@ -167,6 +175,11 @@ class Settings:
     def folder(self) -> TrustedPath:
         """The root-only directory with the code, settings, key and record. It is removed after the handover."""
         return join(self.state, HANDOVER_FOLDER)
+
+    @property
+    def client_stopped(self) -> TrustedPath:
+        """The file that exists while the handover keeps the execution client stopped."""
+        return join(self.folder, "client-stopped")
 
     @property
     def receipt(self) -> TrustedPath:

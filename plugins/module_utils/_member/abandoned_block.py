@@ -23,17 +23,26 @@ from .member import Member
 
 _REJECTED = "invalid payload status"
 _LOG_S = 120  # longer than one round of the crash loop
+_LAST_LINES = 200  # ev-node prints its usage after an error
 _COLOR = re.compile(r"\x1b\[[\d;]*m")
 _HEIGHT = re.compile(r'[ "]height(?:=|":)(\d{1,20})')
 
 
-def is_head_rejected(unit: str, client_height: int, node_height: int | None, run: Runner = _run) -> bool:
-    """Return whether the node cannot execute the height of its client's head. It would reuse an equal block."""
+def is_head_rejected(
+    unit: str, client_height: int, node_height: int | None, run: Runner = _run, *, has_exited: bool = False
+) -> bool:
+    """Return whether the node cannot execute the height of its client's head. It would reuse an equal block.
+
+    If the node ``has_exited``, its last lines count whatever their age: an operator's unit may never restart it.
+    """
     if node_height is not None and node_height >= client_height:
         return False
     query = ["--output=cat", f"--since=-{_LOG_S}s", f"--grep={_REJECTED}", "--reverse", "--lines=20"]
+    if has_exited:
+        query = ["--output=cat", f"--lines={_LAST_LINES}"]
     log = run(["journalctl", "--no-pager", "--quiet", "--all", *query, "--unit", unit]).stdout
-    return str(client_height) in _HEIGHT.findall(_COLOR.sub("", log))
+    rejections = "\n".join(line for line in log.splitlines() if _REJECTED in line)
+    return str(client_height) in _HEIGHT.findall(_COLOR.sub("", rejections))
 
 
 def find_rejected_height(member: Member, run: Runner = _run) -> int | None:

@@ -40,23 +40,36 @@ class _Outcome(t.NamedTuple):
     last_output: str
 
 
+class Unwind:
+    """Removes the blocks from ``height`` on. Create it while the client runs, because it reads that process."""
+
+    def __init__(self, node_unit: str, client: Client, height: int, run: Runner = _run) -> None:
+        self._client, self._height, self._run = client, height, run
+        self._service = _name_unit(node_unit, client)
+        self._text = _render_unit(client, build_command(_read_arguments(client, run), height - 1), run)
+
+    def apply(self, clock: Clock = SYSTEM_CLOCK) -> None:
+        """Unwind the client, and start it. The caller has stopped it and its node. Raises HaError."""
+        outcome = _run_once(self._service, self._text, self._run)
+        pause.start_client(self._client, run=self._run, clock=clock)
+        head = ExecutionClient(self._client.url).block(None)["height"]
+        # After a command that has failed halfway, reth starts one block lower and then restores the block. A head below
+        # that means that the command has failed because the newest blocks were never written to disk.
+        if head >= self._height or (outcome.has_failed and head == self._height - 1):
+            raise HaError(f"reth has not removed it: {outcome.last_output}")
+
+
 def unwind_head(member: Member, client_unit: str, height: int, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
     """Stop node and client, remove the client's block ``height``, and start both. Raises HaError."""
     client = Client(client_unit, member.execution_url("eth_url"))
-    text = _render_unit(client, build_command(_read_arguments(client, run), height - 1), run)
+    unwind = Unwind(member.unit, client, height, run)
     journal.append(member.journal, member.run, "unwinding", {"height": height})
     try:
         pause.stop_with_client(member.unit, client, run=run)
-        outcome = _run_once(_name_unit(member, client), text, run)
-        pause.start_client(client, run=run, clock=clock)
-        head = ExecutionClient(client.url).block(None)["height"]
+        unwind.apply(clock)
     finally:
         systemd.reset_failed(member.service, run=run)
         pause.resume(member.unit, client=client, run=run, clock=clock)
-    # After a command that has failed halfway, reth starts one block lower and then restores the block. A head below
-    # that means that the command has failed because the newest blocks were never written to disk.
-    if head >= height or (outcome.has_failed and head == height - 1):
-        raise HaError(f"reth has not removed it: {outcome.last_output}")
     journal.append(member.journal, member.run, "unwound", {"height": height})
 
 
@@ -96,10 +109,10 @@ def _require_unit_account(client: Client, pid: int, run: Runner) -> None:
         )
 
 
-def _name_unit(member: Member, client: Client) -> str:
+def _name_unit(node_unit: str, client: Client) -> str:
     """Return a name with the instance of the client's unit, to which its settings may refer as ``%i``."""
     _prefix, at, instance = client.unit.partition("@")
-    return service_unit(UNWIND, f"{member.unit.replace('@', '-')}{at}{instance}")
+    return service_unit(UNWIND, f"{node_unit.replace('@', '-')}{at}{instance}")
 
 
 def _expand_unit_name(value: str, client: Client) -> str:

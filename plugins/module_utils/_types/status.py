@@ -181,6 +181,13 @@ class LastBlock(t.TypedDict, total=False):
     hash: str
 
 
+class AbandonedBlock(t.TypedDict):
+    """A block that a handover had to remove from the execution client. ``error``: why it could not."""
+
+    height: int
+    error: str | None
+
+
 class Receipt(LastBlock, total=False):
     """The result of a handover as recorded on a host; see ``module_utils/_handover/program.py``.
 
@@ -194,6 +201,7 @@ class Receipt(LastBlock, total=False):
     healthy: bool
     height: int
     hash_next: str
+    abandoned_block: AbandonedBlock
     gap_s: float
     transfer_downtimes_s: t.Sequence[float | None]
     repeats: int

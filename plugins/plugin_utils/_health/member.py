@@ -15,6 +15,7 @@ from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_sudo_error
 from .._run.results import UnreadableHost
 from .._run.running_nodes import block_time_of, profiles_of
+from .abandoned_block import find_abandoned_block
 from .in_sync import (
     CHECK_JOURNAL,
     REPLACE_HINT,
@@ -58,6 +59,8 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
             remedy = f"Run {typed_command('rollback')} again" if not members else f"Run {migrate}"
             command = "migrate" if members else "rollback"
             yield Finding("old-member", NOTICE, name, message, f"{remedy} to clean it up.", command=command)
+        elif status["mode"] == Mode.FOLLOWER and (abandoned := find_abandoned_block(name, status, NOTICE)):
+            yield abandoned
         elif status["mode"] == Mode.FOLLOWER and status["height"] is None:
             yield Finding(
                 "full-node-silent", NOTICE, name, f"{name} is a full node, and does not respond.", CHECK_JOURNAL

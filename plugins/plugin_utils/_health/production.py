@@ -19,6 +19,7 @@ from .._run.maintenance import list_in_maintenance
 from .._run.results import UnreadableHost
 from .._run.running_nodes import MAX_CLOCK_OFFSET_S, block_age_s, has_recent_block, is_aggregator, profiles_of
 from . import stranded_blocks
+from .abandoned_block import find_abandoned_block
 from .in_sync import quote_last_error
 from .strays import describe_process, describe_strays, possible_producers
 
@@ -212,6 +213,8 @@ def _is_producing(hosts: Hosts, name: str) -> bool:
 
 
 def _stalled(name: str, status: Status) -> Finding:
+    if abandoned := find_abandoned_block(name, status, DOWN):
+        return abandoned
     role = "the leader" if status["leader"] else "the single sequencer"
     if (ahead_s := -(block_age_s(status) or 0)) > MAX_CLOCK_OFFSET_S:
         message = f"Block {status['height']} has a time {ahead_s:.0f} s in the future, and {role} waits for it."
@@ -280,6 +283,9 @@ def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
         if hosts.sequencer in hosts.unread:
             remedy = f"Bring {hosts.sequencer} back, and check its node."
             return Finding("no-block", DOWN, ALL, "The full nodes receive no new blocks.", remedy)
+        sequencer = hosts.statuses.get(hosts.sequencer)
+        if sequencer and (abandoned := find_abandoned_block(hosts.sequencer, sequencer, DOWN)):
+            return abandoned
         remedy = f"Check that evnode_service is the sequencer's unit, and start it on {hosts.sequencer}."
         return Finding("sequencer-stopped", DOWN, ALL, "No sequencer is running on any reachable host.", remedy)
     if running >= quorum(size):

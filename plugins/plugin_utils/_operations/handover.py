@@ -19,6 +19,7 @@ from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.vault import Verbatim
+from .abandoned_block import describe_failure, describe_removals
 
 Verdict = t.Literal["healthy", "aborted", "unhealthy", "unknown"]
 
@@ -236,11 +237,14 @@ def rollback_outcome(run: Run) -> HandoverResult:
     results = run.results.by_member(Result.RAFT_BOOTSTRAP_HANDOVER, run.chain["raft_members"])
     outcome = _with_names(run, handover_outcome(results, run.sequencer, 1))
     handover = _handover_result(run, outcome, rollback_sentence)
-    if outcome.verdict == "healthy":
-        receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
-        if transfers := _describe_transfers(receipts, handover["pause_s"]):
-            handover["short"] += f" {transfers}"
-            handover["summary"] += f" {transfers}"
+    receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
+    if outcome.verdict != "healthy":
+        handover["sentence"] = describe_failure(receipts, run.sequencer) or handover["sentence"]
+    else:
+        transfers = _describe_transfers(receipts, handover["pause_s"])
+        for sentence in filter(None, [transfers, *describe_removals(receipts, run.sequencer)]):
+            handover["short"] += f" {sentence}"
+            handover["summary"] += f" {sentence}"
         handover["producing"] = f"{run.sequencer} produces blocks as the single sequencer. {handover['short']}"
         # A change of members rolls back too, but then builds a new cluster.
         if run.chain["state"] != "regroup":

@@ -42,15 +42,18 @@ from .._plan.downtime import TO_SINGLE, describe_expected
 from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
-from .._run.running_nodes import block_time_of, height_of
+from .._run.running_nodes import block_age_s, block_time_of, height_of
 from .rollback_target import describe_avoidable_orphan, describe_orphan, describe_unequal_binaries
 
+_FAILOVER_S = 10.0
+"""A chain that is electing a leader, or a busy host, does not count as stopped."""
 NOTHING_TO_DO: RollbackCheck = {
     "floor": 0,
     "behind": False,
     "heights_at_risk": None,
     "crashing": [],
     "is_sequencer_complete": False,
+    "is_planned": False,
     "steps": [],
 }
 
@@ -71,6 +74,7 @@ class RollbackCheck(t.TypedDict):
 
     ``heights_at_risk``: the warning of a forced rollback. ``crashing``: the joiners that are in a crash loop
     after a failed cutover. ``is_sequencer_complete``: whether no member can have a block that the sequencer lacks.
+    ``is_planned``: whether the rollback is not forced, and ends a cluster that produces blocks.
     """
 
     floor: int
@@ -78,6 +82,7 @@ class RollbackCheck(t.TypedDict):
     heights_at_risk: str | None
     crashing: t.Sequence[str]
     is_sequencer_complete: bool
+    is_planned: bool
     steps: t.Sequence[str]
 
 
@@ -137,7 +142,14 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
         "floor": floor if trust or has_complete_leader(cluster.members) else max(floor, committed_height(*cluster)),
         "behind": has_other_leader and lag > max_lag(block_time_of(run.find_sequencer_profile())),
         "heights_at_risk": _describe_risk(cluster, sequencer, floor) if trust else None,
+        "is_planned": not trust and _is_producing(run, cluster),
     }
+
+
+def _is_producing(run: Run, cluster: _Cluster) -> bool:
+    intervals = [profile["longest_interval_s"] for profile in run.profiles.values() if profile["settings_known"]]
+    ages = [age_s for status in cluster.members.values() if (age_s := block_age_s(status)) is not None]
+    return bool(ages) and min(ages) <= 2 * max(intervals, default=1.0) + _FAILOVER_S
 
 
 def _check_target(run: Run, cluster: _Cluster, *, is_forced: bool) -> str | None:
@@ -166,6 +178,13 @@ def _describe_crash_loop(run: Run, cluster: _Cluster) -> str:
     crashing = _find_crashing(cluster.members)
     if not crashing:
         return ""
+    if rejecting := [name for name in crashing if cluster.members[name].get("is_head_rejected")]:
+        name = rejecting[0]
+        return (
+            f"The execution client of {name} has an abandoned block, so its node could not confirm the last block. "
+            f"Run {typed_command('restart', evnode_restart=name)} first. If that cannot remove the block, rebuild "
+            f"{name}, or take it out of the inventory. See docs/migrate/evm.md#abandoned-block."
+        )
     return (
         f"The node on {' and '.join(crashing)} keeps crashing, so it could not confirm the last block. Its journal has "
         f"the cause. If its data is damaged, run {rebuild_command(crashing[0], cluster.members[crashing[0]])} "

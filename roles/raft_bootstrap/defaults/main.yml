@@ -4,3 +4,4 @@ raft_bootstrap_cluster: "{{ evnode_cluster }}"
 raft_bootstrap_members: "{{ raft_bootstrap_cluster.members }}"
 raft_bootstrap_floor: 0 # the highest block that is known to exist
 raft_bootstrap_trust: false # continue from the sequencer's block store, without the other members' confirmation
+raft_bootstrap_planned: false # abort a rollback if the target's execution client keeps an abandoned block

@@ -9,6 +9,8 @@
     port: "{{ raft_bootstrap_cluster.handover_port }}"
     away: "{{ discovery_chain.away if raft_bootstrap_to == 'single' else 0 }}"
     trust: "{{ raft_bootstrap_trust }}"
+    planned: "{{ raft_bootstrap_planned }}"
+    client_unit: "{{ evnode_client_unit }}"
     floor: "{{ raft_bootstrap_floor }}"
     profile: "{{ evnode_node }}"
     raft_dir: "{{ raft_bootstrap_cluster.raft_dir }}"

@@ -64,6 +64,7 @@
     raft_bootstrap_cluster: "{{ rollback_cluster }}"
     raft_bootstrap_members: "{{ rollback_cluster.members | selectattr('name', 'in', discovery_chain.raft_members) }}"
     raft_bootstrap_floor: "{{ rollback_check.floor }}"
+    raft_bootstrap_planned: "{{ rollback_check.is_planned }}"
     raft_bootstrap_trust: "{{ evnode_rollback_trust | length > 0 or rollback_check.is_sequencer_complete }}"
   when: inventory_hostname in discovery_chain.raft_members
 

@@ -22,7 +22,14 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy im
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import NOBODY
 
 STORE = mock.Mock(unit="chain", path="/srv/a b", kept=["LOCK"], account=NOBODY)
-HANDOVER = mock.Mock(current="/etc/a/current", fence="/run/a/frozen", service="chain.service", unit="chain")
+HANDOVER = mock.Mock(
+    current="/etc/a/current",
+    fence="/run/a/frozen",
+    service="chain.service",
+    unit="chain",
+    reth_unit="reth",
+    client_stopped="/var/lib/a/client-stopped",
+)
 SCRIPTS = {
     "crash loop delay": lambda: crash_loop._DELAY_SCRIPT,
     "first leader delay": lambda: unit_text._DELAY_SCRIPT,

@@ -47,6 +47,16 @@ def test_only_an_unstored_head_with_a_logged_rejection_counts(line):
     assert not any(is_rejected(*heights) for heights in [(70, 70), (71, None), (69, None), (7, None)])
 
 
+def test_the_last_lines_of_a_node_that_has_exited_count_whatever_their_age():
+    def read_old_log(argv):
+        lines = 'INF height=71\nERR retrying error="invalid payload status" height=70'
+        return SimpleNamespace(stdout="" if any(word.startswith("--since") for word in argv) else lines)
+
+    assert is_head_rejected("chain", 70, None, read_old_log, has_exited=True)
+    assert not is_head_rejected("chain", 71, None, read_old_log, has_exited=True)
+    assert not is_head_rejected("chain", 70, None, read_old_log)
+
+
 class Host:
     def __init__(self, directory):
         self.directory, self.steps, self.head, self.outcome, self.arguments = directory, [], 70, (0, 69), ARGUMENTS

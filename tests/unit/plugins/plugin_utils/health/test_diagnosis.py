@@ -16,6 +16,7 @@ from tests.unit.plugins.plugin_utils.health.test_health import (
     findings,
     member,
     node,
+    single,
     stopped,
 )
 
@@ -48,6 +49,18 @@ def test_one_cause_gives_one_finding(third, reason, text):
     result = closing({**cluster(), "node-3": third})
     assert findings(result) == [(reason, "node-3")] and text in " ".join(result["lines"])
     assert "rebuild" not in " ".join(result["lines"])
+
+
+@pytest.mark.parametrize("state", [{"age_s": 60}, {"height": None}, {"height": None, "unit_active": False}], ids=str)
+def test_a_single_sequencer_with_an_abandoned_block_gets_steps_that_need_no_cluster(state):
+    result = closing(single(execution={"height": 521}, is_head_rejected=True, **state))
+    assert findings(result) == [("abandoned-block", "node-1")] and result["health"]["state"] == "down"
+    assert "to-block 520" in " ".join(result["lines"]) and "evnode_restart" not in " ".join(result["lines"])
+
+
+def test_a_full_node_with_an_abandoned_block():
+    follower = node("follower", height=None, execution={"height": 9}, is_head_rejected=True)
+    assert findings(closing({**single(), "node-2": follower})) == [("abandoned-block", "node-2")]
 
 
 def test_the_others_remember_the_maintenance_of_a_host_that_is_off():

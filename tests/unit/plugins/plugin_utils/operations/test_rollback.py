@@ -40,6 +40,29 @@ def test_without_a_block_the_members_have_no_roles() -> None:
     assert "members" not in decision
 
 
+@pytest.mark.parametrize(
+    ("receipt", "key", "text"),
+    [
+        ({"abandoned_block": {"height": 41, "error": None}}, "short", "Removed the abandoned block 41"),
+        ({"healthy": False, "outcome": "aborted"}, "sentence", "To roll back to node-2 instead"),
+        ({"healthy": False}, "sentence", "to-block 40"),
+    ],
+    ids=["removed", "planned", "forced"],
+)
+def test_an_abandoned_block_is_reported(receipt: dict[str, t.Any], key: str, text: str) -> None:
+    decision = decide_after_rollback(**{"abandoned_block": {"height": 41, "error": "reth panicked"}, **receipt})
+    assert text in decision[key] and ("[abandoned-block]" in decision[key]) is (key == "sentence")
+
+
+@pytest.mark.parametrize(("age_s", "trust", "is_planned"), [(9, "", True), (60, "", False), (9, "node-1", False)])
+def test_only_a_planned_rollback_may_abort_for_an_abandoned_block(age_s: int, trust: str, is_planned: bool) -> None:
+    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
+    chain = chain_of(hosts)
+    for name in NAMES:
+        hosts[name].update(rollback_status={"status": status(20, read_at=age_s)}, evnode_rollback_trust=trust)
+    assert run_decision("check_rollback", hosts, **chain)["is_planned"] is is_planned
+
+
 def test_a_requested_rollback_announces_its_target_and_downtime() -> None:
     hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
     chain = chain_of(hosts)

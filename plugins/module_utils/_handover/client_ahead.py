@@ -1,0 +1,76 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Remove a block that this host's reth has executed, and that its node has not stored. reth cannot replace it."""
+
+from __future__ import annotations
+
+import contextlib
+import typing as t
+
+from .._member.member import Client
+from .._member.unwind import Unwind
+from .._node.execution import ExecutionClient, ExecutionError
+from .._system import files, systemd
+from .._system.errors import HaError
+
+if t.TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from .._system.process import Runner
+    from .._types.status import AbandonedBlock
+    from .settings import Settings
+
+_TIMEOUT_S = 2.0
+
+
+class ClientAhead:
+    """``result`` describes the last removal, for the receipt."""
+
+    def __init__(self, settings: Settings, journal: Callable[[str, dict[str, t.Any]], None], run: Runner) -> None:
+        self._settings, self._journal, self._run = settings, journal, run
+        self.result: AbandonedBlock | None = None
+
+    def find_head(self, stored: int) -> str | None:
+        """Return the hash of the client's head, if that is above block ``stored`` and keeps it from building on it."""
+        if not self._settings.execution_rpc:
+            return None
+        client = ExecutionClient(self._settings.execution_rpc, timeout=_TIMEOUT_S)
+        with contextlib.suppress(ExecutionError):  # the agreement on the last block reports a silent client
+            head = client.block(None)
+            if head["height"] > stored and self._is_stuck(client, head["height"], stored):
+                return str(head["hash"])
+        return None
+
+    def _is_stuck(self, client: ExecutionClient, head: int, stored: int) -> bool:
+        """geth replaces any block. ev-reth builds on its latest state, which an empty block usually leaves as it is."""
+        settings = self._settings
+        if not settings.reth_unit and "reth" not in client.version().lower():
+            return False
+        return not settings.reth_builds_on_ancestor or client.state_root(head) != client.state_root(stored)
+
+    def remove(self, stored: int) -> str | None:
+        """Unwind the client to the last block of its node, which must be stopped. Return the error, if any."""
+        self.result = {"height": stored + 1, "error": None}
+        try:
+            self._unwind(stored + 1)
+        except HaError as exc:
+            self.result["error"] = exc.message.rstrip(".")
+        return self.result["error"]
+
+    def _unwind(self, height: int) -> None:
+        settings = self._settings
+        if not settings.reth_unit:
+            raise HaError("no systemd unit was found that runs this client")
+        client = Client(settings.reth_unit, settings.execution_rpc)
+        unwind = Unwind(settings.unit, client, height, self._run)
+        self._journal("unwinding", {"height": height})
+        files.write_atomic(settings.client_stopped, b"", mode=0o600)
+        try:
+            systemd.stop(client.service, run=self._run)
+            unwind.apply()
+        finally:
+            systemd.start(client.service, run=self._run)
+            files.remove_files([settings.client_stopped])
+        self._journal("unwound", {"height": height})

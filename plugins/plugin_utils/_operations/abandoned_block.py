@@ -1,0 +1,54 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Report the abandoned blocks that a rollback has removed from execution clients, or has failed to remove."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ...module_utils._types.status import Receipt
+from .._findings.typed_command import typed_command
+from .._health.abandoned_block import describe_manual_repair
+from .._health.in_sync import ABANDONED_BLOCK
+
+
+def describe_removals(receipts: Mapping[str, Receipt], sequencer: str) -> list[str]:
+    """Return the sentences for a rollback after which the single sequencer produces blocks."""
+    sentences = []
+    for name, receipt in receipts.items():
+        block = receipt.get("abandoned_block")
+        if block and not block["error"]:
+            sentences.append(f"Removed the abandoned block {block['height']} from the execution client of {name}.")
+        elif block and name != sequencer:
+            sentences.append(
+                f"[{ABANDONED_BLOCK.id}] The execution client of {name} has an abandoned block {block['height']}, and "
+                f"{block['error']}. That full node cannot sync. {describe_manual_repair(name, block['height'])}"
+            )
+    return sentences
+
+
+def describe_failure(receipts: Mapping[str, Receipt], sequencer: str) -> str | None:
+    """Return the closing message of a rollback that has failed because its target kept such a block."""
+    receipt = receipts.get(sequencer) or {}
+    block = receipt.get("abandoned_block")
+    if not block or not block["error"]:
+        return None
+    cause = (
+        f"[{ABANDONED_BLOCK.id}] The execution client of {sequencer} has an abandoned block {block['height']}, and "
+        f"{block['error']}."
+    )
+    if receipt.get("outcome") == "committed":
+        return (
+            f"The cluster has ended, but the single sequencer cannot produce blocks. {cause} "
+            f"{describe_manual_repair(sequencer, block['height'])} Then run {typed_command('rollback')} again."
+        )
+    others = [name for name, each in receipts.items() if name != sequencer and each and "abandoned_block" not in each]
+    target = others[0] if others else "another member"
+    rebuild = typed_command("rebuild", evnode_rebuild=sequencer, evnode_seed="copy")
+    return (
+        f"Rollback aborted, and the members rejoined the cluster. {cause} To roll back to {target} instead, make it "
+        f"the host in evnode_sequencer, take {sequencer} out of the inventory, and run {typed_command('rollback')} "
+        f"again. To keep {sequencer} as the target, first run {rebuild}"
+    )
