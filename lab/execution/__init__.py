@@ -23,16 +23,20 @@ GENESIS = Path(__file__).with_name("genesis.json")
 IS_RETH = reth.find_binary() is not None
 UNIT = USER = "reth" if IS_RETH else "geth"
 HOME = f"/var/lib/{USER}"
-ETH_PORT, ENGINE_PORT = 8545, 8551
+ETH_PORT, WS_PORT, ENGINE_PORT = 8545, 8546, 8551
 PROXY_PORTS = (8645, 8651)
 FEE_RECIPIENT = "0x00000000000000000000000000000000000fee01"
 _NO_HASH = f"0x{0:064x}"
 BINARY = f"/usr/local/bin/{UNIT}"
 _SECRET = "/etc/ethereum/jwt.hex"
+_WS_FLAGS = "--ws --ws.addr 0.0.0.0"
+_RETH_FLAGS = os.environ.get("RETH_FLAGS", "")
+if "--ws" not in _RETH_FLAGS:  # reth refuses a repeated flag
+    _RETH_FLAGS += f" {_WS_FLAGS}"
 _GETH_ARGUMENTS = f"""--datadir {HOME} --networkid 7331 --nodiscover --nat none --ipcdisable \\
-    --syncmode full --gcmode archive --verbosity 3 --http --http.api eth,net,web3,txpool,debug,testing"""
+    --syncmode full --gcmode archive --verbosity 3 --http --http.api eth,net,web3,txpool,debug,testing {_WS_FLAGS}"""
 _RETH_ARGUMENTS = f"""node --datadir {HOME}/data --chain {HOME}/genesis.json {reth.LAB_FLAGS} \\
-    {reth.BUILD_FLAG} {os.environ.get("RETH_FLAGS", "")}"""
+    {reth.BUILD_FLAG} {_RETH_FLAGS}"""
 _UNIT_FILE = f"""\
 [Unit]
 Description=Execution client

@@ -18,7 +18,8 @@ from lab.rpc import RpcError
 from lab.settings import Host
 
 CHAIN_ID = 7331
-_GAS, _FEE_WEI = 21_000, 10_000_000_000
+FEES = {"maxFeePerGas": 10_000_000_000, "maxPriorityFeePerGas": 1}
+_GAS = 21_000
 _ALREADY_KNOWN = "already known"
 _RECEIVER = "0x000000000000000000000000000000000000bEEF"
 
@@ -40,22 +41,11 @@ class InclusionReport(NamedTuple):
     slowest_s: float
 
 
-def sign_transfer(nonce: int) -> Any:
-    """Return a signed transfer from the funded account."""
-    (key,) = execution.accounts().values()
-    return Account.sign_transaction(
-        {
-            "to": _RECEIVER,
-            "value": 1,
-            "gas": _GAS,
-            "maxFeePerGas": _FEE_WEI,
-            "maxPriorityFeePerGas": 1,
-            "nonce": nonce,
-            "chainId": CHAIN_ID,
-            "type": 2,
-        },
-        key,
-    )
+def sign_transfer(nonce: int, *, key: str | None = None, receiver: str = _RECEIVER, wei: int = 1) -> Any:
+    """Return a signed transfer, by default from the funded account."""
+    (funded_key,) = execution.accounts().values()
+    transfer = {"to": receiver, "value": wei, "gas": _GAS, "nonce": nonce, "chainId": CHAIN_ID, "type": 2, **FEES}
+    return Account.sign_transaction(transfer, key or funded_key)
 
 
 class Sender:

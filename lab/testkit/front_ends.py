@@ -14,7 +14,12 @@ from lab.testkit import container
 
 PACKAGES = f"haproxy nginx-light {container.DOCKER_PACKAGES}"
 HOST_PORT, CONTAINER_PORT = 443, 8443
+PROXY_PORT = 9311
+"""On loopback, it leads through the proxy even if local programs bypass it at the client port."""
 _EXAMPLE_PORT = 9090
+_WEBSOCKET_LINES = (
+    "proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $http_connection;"
+)
 
 _CERTIFICATE = """
 mkdir --parents /etc/ssl/rpc && cd /etc/ssl/rpc
@@ -41,12 +46,20 @@ def _write_example(host: Host, path: str, port: int = _EXAMPLE_PORT) -> None:
     manual = (CHECKOUT / "docs" / "migrate" / "clients.md").read_text(encoding="utf-8")
     (example,) = re.findall(r"```nginx\n(.*?)```", manual, re.DOTALL)
     example = example.replace(f":{_EXAMPLE_PORT}", f":{port}")
+    if "$http_upgrade" not in example:
+        example = example.replace("proxy_pass", f"{_WEBSOCKET_LINES} proxy_pass")
     machine.execute(host, ["sh", "-ec", f"{_CERTIFICATE}cat >{path}"], stdin=example)
 
 
 def start_on_host(host: Host, port: int = _EXAMPLE_PORT) -> None:
     _write_example(host, "/etc/nginx/conf.d/rpc.conf", port)
     machine.execute(host, ["systemctl", "restart", "nginx"])
+
+
+def reload_on_host(host: Host, port: int) -> None:
+    """Point a running nginx at another port."""
+    _write_example(host, "/etc/nginx/conf.d/rpc.conf", port)
+    machine.execute(host, ["sh", "-ec", "systemctl reload nginx; sync --file-system /"])
 
 
 def start_in_container(lab: Settings, host: Host) -> None:
