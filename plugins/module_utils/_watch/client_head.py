@@ -25,6 +25,8 @@ UNUSABLE_S = 15.0
 """After this time without a usable answer from the client, the proxies may end their connections to it."""
 RESTART_GRACE_S = 30.0
 """For how long the client's head counts as current, so that its node can restart."""
+_FIRST_BLOCK_TIMEOUT_S = 10.0
+"""For how long a restarted client waits for its running node's next block, which an idle lazy chain does not have."""
 _SLOW_S = 2.0
 _RPC_TIMEOUT_S = 0.5
 
@@ -40,10 +42,13 @@ class ClientHead:
         self._stored = self._leader_height = 0
         self._usable_at = self._started_at = clock.monotonic()
         self._current_at = -math.inf
+        self._down_at_height: int | None = None
+        """The node's height when the client was last down, until the node has the next block."""
+        self._incomplete_at = -math.inf
         self.height: int | None = None
         """The last height that the client has reported."""
         self.is_behind = False
-        """Whether the client lacks a block that its node has stored. One that is down may return in that state."""
+        """Whether the client may lack a block or a transaction that its node has. That includes one that is down."""
 
     def poll(self) -> None:
         # The node first: it stores a block only after its client has executed it.
@@ -54,19 +59,31 @@ class ClientHead:
             height = self._read_client_height()
         except (DownError, RefusedError) as exc:
             # A client that has never answered this service may still answer its node.
-            self._set_behind(exc.message if self.height is not None else None)
+            if self.height is not None:
+                self._down_at_height, self._incomplete_at = self._stored, self._clock.monotonic()
+                self._set_behind(exc.message)
             return
         except ExecutionError:
             return  # slow, or at its connection limit
         previous, self.height = self.height, height
-        self._set_behind(f"it is at height {height}, and its node at {self._stored}" if height < self._stored else None)
-        if self.is_behind:
+        if height < self._stored or stored is None:
+            self._incomplete_at = self._clock.monotonic()
+        if height < self._stored:
+            self._set_behind(f"it is at height {height}, and its node at {self._stored}")
             return
         self._usable_at = self._clock.monotonic()
+        self._set_behind("it has restarted" if self._awaits_block() else None)
         # A head that the node has not stored by the next poll may be an abandoned block.
         is_stored = stored is not None and stored >= (height if previous is None else min(previous, height))
         if is_stored and self._leader_height - height <= max_lag((self._config.cluster or {}).get("block_time_s")):
             self._current_at = self._usable_at
+
+    def _awaits_block(self) -> bool:
+        """After a restart, the client's pool lacks the transactions that its node has queued for the next block."""
+        waited_s = self._clock.monotonic() - self._incomplete_at
+        if self._stored != self._down_at_height or waited_s >= _FIRST_BLOCK_TIMEOUT_S:
+            self._down_at_height = None
+        return self._down_at_height is not None
 
     def _read_stored_height(self) -> int | None:
         try:
@@ -98,8 +115,10 @@ class ClientHead:
                     height = int(reply.body)
         self._leader_height = height
 
-    def is_slow(self) -> bool:
-        return self._clock.monotonic() - self._usable_at >= _SLOW_S
+    def is_recovering(self) -> bool:
+        """Return whether the client is behind or slow, and has not been so for UNUSABLE_S yet."""
+        is_slow = self.height is not None and self._clock.monotonic() - self._usable_at >= _SLOW_S
+        return (self.is_behind or is_slow) and not self.is_unusable()
 
     def is_unusable(self) -> bool:
         """Return whether the client has been frozen, down or behind for UNUSABLE_S."""

@@ -22,7 +22,7 @@ def _check_last_leader(client: ClientHead, is_leader: bool) -> Response:
     if is_leader:
         return 200, "leader\n"
     # Not for longer, because each 404 postpones the end of the open WebSockets.
-    if (client.is_behind or client.is_slow()) and client.height is not None and not client.is_unusable():
+    if client.is_recovering():
         return _BEHIND
     return 503, "not the leader\n"
 

@@ -62,8 +62,8 @@ class ClientHead:
 
     height, is_behind, is_frozen, is_stale, is_unconfirmed = 1, False, False, False, False
 
-    def is_slow(self):
-        return self.is_frozen
+    def is_recovering(self):
+        return self.is_behind and not self.is_frozen
 
     def is_unusable(self):
         return self.is_frozen

@@ -60,7 +60,17 @@ def test_a_client_that_returns_without_its_newest_block_gets_no_requests(member,
     for client in (DOWN, FROZEN, 99):
         member.poll(node, client)
         assert member.statuses() == [503, 404, 404, 503]
+    member.poll(101, 101)
+    assert member.statuses() == [200, 503, 200, 200]
+
+
+def test_a_restarted_client_waits_for_the_block_with_the_queued_transactions_but_not_forever(member):
     member.poll(100, 100)
+    member.poll(NO_NODE, DOWN)
+    member.poll(NO_NODE, 100, 12)
+    member.poll(100, 100, 9)
+    assert member.statuses() == [503, 404, 404, 503]
+    member.poll(100, 100, 2)
     assert member.statuses() == [200, 503, 200, 200]
 
 
