@@ -19,6 +19,7 @@ import queue
 import shlex
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Sequence
 from pathlib import Path
@@ -33,8 +34,10 @@ from lab.shell import exit_on_sigterm, run
 
 # These need the client that `make geth` builds.
 _EVM = ("adopt", "evm", "large_data")
+_GETH_LOCK = threading.Lock()
+_GETH_TIMEOUT_S = 3600
 # What CI runs. The others have to be named, or need --extended.
-REGULAR = ("gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
+REGULAR = ("evm", "gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
 # The variables that change what a scenario tests.
 _VARIABLES = (
     "EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION",
@@ -42,7 +45,7 @@ _VARIABLES = (
 )  # fmt: skip
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
-    "recovery", "large_data", "adopt", "running", "evm", "chaos", "ports", "proxy", "released", "migrate", "settings",
+    "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy", "released", "evm", "migrate", "settings",
     "setups", "copy", "servers", "power", "gates", "history", "default", "alternative", "account", "refusals",
 )  # fmt: skip
 
@@ -103,7 +106,17 @@ def judge(name: str, code: int, output: str, report: Path) -> Result:
     return Result(name, "passed", remark=f"{len(reasons)} of {len(cases)} cases skipped" if reasons else "")
 
 
+def _build_geth() -> None:
+    """Only when a scenario needs it, because the first build takes minutes that the others need not wait for."""
+    with _GETH_LOCK:
+        if not execution.IS_RETH and execution.find_binary(CHECKOUT) is None:
+            print("--- building geth", flush=True)
+            run(["make", "--directory", str(CHECKOUT), "geth"], timeout=_GETH_TIMEOUT_S)
+
+
 def _run(name: str, lab: Settings) -> Result:
+    if name in _EVM:
+        _build_geth()
     bin_dir = Path(sys.executable).parent
     argv = [str(bin_dir / "molecule"), "test", "--scenario-name", name]
     if name != "default":
@@ -175,10 +188,6 @@ def main(argv: Sequence[str]) -> int:
     names = [name for name in selected if name not in passed]
     if not names:
         return 0
-    needs_client = [name for name in names if name in _EVM]
-    if needs_client and execution.find_binary(CHECKOUT) is None:
-        print(f"{', '.join(needs_client)}: no execution client here; run `make geth` first", file=sys.stderr)
-        return 2
     if not argv:
         print(f"not run: {', '.join(sorted({*known} - {*names}))}; `make test-extended` runs them", flush=True)
     fleet.check_machine()

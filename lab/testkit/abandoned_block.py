@@ -1,16 +1,25 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Make a leader execute a block with transactions that the cluster never commits."""
+"""Make a member execute a block with transactions that the cluster never commits."""
 
 from __future__ import annotations
 
+import contextlib
+from collections.abc import Iterator
+from pathlib import Path
+
+from eth_account import Account
+
 from lab import execution, machine, network
+from lab.execution import extra_block
+from lab.execution.traffic import sign_transfer
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import power
+from lab.testkit import guard, history, power
 
 _MAX_HEARTBEAT_BYTES = 600
+_SCRIPT, _BLOCKS = "/run/lab-extra-block.py", "/run/lab-extra-blocks"
 
 
 def cut_off(lab: Settings, leader: Host) -> int | None:
@@ -34,3 +43,49 @@ def cut_off(lab: Settings, leader: Host) -> int | None:
         machine.execute(leader, ["nft", "delete table inet abandon"])
         network.heal(lab, leader)
     return int(own["number"], 16) if own["transactions"] and own["hash"] != committed["hash"] else None
+
+
+def sign_spare_transfer(lab: Settings) -> str:
+    """Return a transfer from a new account, which stays valid under any traffic. Call it before that traffic starts."""
+    leader, account, (funded,) = power.wait_for_leader(lab), Account.create(), execution.accounts()
+    nonce = int(execution.call_rpc(leader, "eth_getTransactionCount", funded, "pending"), 16)
+    funding = sign_transfer(nonce, receiver=account.address, wei=10**18)
+    execution.call_rpc(leader, "eth_sendRawTransaction", funding.raw_transaction.to_0x_hex())
+
+    def list_unfunded() -> str | None:
+        balances = {
+            host.name: execution.call_rpc(host, "eth_getBalance", account.address, "latest") for host in lab.hosts
+        }
+        return f"balances {balances}" if "0x0" in balances.values() else None
+
+    wait_for("a funded account", list_unfunded, timeout=120, interval=0.5)
+    return str(sign_transfer(0, key=account.key.to_0x_hex()).raw_transaction.to_0x_hex())
+
+
+@contextlib.contextmanager
+def at_handover(lab: Settings, host: Host, transaction: str) -> Iterator[list[tuple[int, str]]]:
+    """Put a host's execution client one block ahead whenever a handover stops its node, unless it has that transaction.
+
+    It is the state of a leader that was executing a block. After this context, the list has their heights and hashes.
+    """
+    blocks: list[tuple[int, str]] = []
+    source = Path(extra_block.__file__).read_text(encoding="utf-8")
+    machine.execute(host, ["sh", "-ec", f"cat >{_SCRIPT}; : >{_BLOCKS}"], stdin=source)
+    is_handover = f"systemctl is-active {history.handover_unit(lab)} | grep -q ^activ"
+    command = f"python3 {_SCRIPT} {execution.ETH_PORT} {transaction} >>{_BLOCKS}"
+    guard.add_drop_in(lab, host, f"ExecStopPost=-+/bin/sh -c '{is_handover} && {command}'")
+    try:
+        yield blocks
+    finally:
+        guard.add_drop_in(lab, host, "")
+    lines = machine.execute(host, ["cat", _BLOCKS]).stdout.splitlines()
+    blocks += [(int(height), block_hash) for height, block_hash in map(str.split, lines)]
+
+
+def list_replaced(host: Host, blocks: list[tuple[int, str]]) -> list[int]:
+    """Return the heights at which a host's execution client now has another block."""
+    return [
+        height
+        for height, block_hash in blocks
+        if execution.call_rpc(host, "eth_getBlockByNumber", hex(height), False)["hash"] != block_hash
+    ]

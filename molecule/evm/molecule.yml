@@ -1,5 +1,5 @@
 ---
-# An EVM chain whose execution clients are installed, copied or synced, and become peers.
+# An EVM chain: its execution clients are installed, copied or synced, and a wallet uses it through failures.
 verifier:
   name: testinfra
   directory: .

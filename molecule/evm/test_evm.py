@@ -30,6 +30,8 @@ from lab.testkit.clients import Client, cut_power
 from lab.testkit.leaks import SecretScanner
 from lab.testkit.playbook import Controller
 
+pytestmark = pytest.mark.extended
+
 HOSTS = 3
 EXECUTION = "geth"
 SETTINGS = {

@@ -1,0 +1,168 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""A wallet keeps the first sequencer's address on an EVM chain with the example inventory.
+
+It stays through the migration, an isolated leader, a killed execution client, and a rollback with an execution client
+that is ahead. The cases compare the order of events, never their durations.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+from itertools import pairwise
+
+import pytest
+import requests
+import yaml
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import HEALTH_PATH
+from lab import execution, machine, network
+from lab.settings import Host, Settings
+from lab.shell import wait_for
+from lab.testkit import abandoned_block, evm, front_ends, history, power
+from lab.testkit.ledger import Ledger
+from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.wallet import FILTER, SUBSCRIPTION, Audit, Transaction, Wallet
+
+HOSTS = 3
+EXECUTION = "geth on node-1"
+PACKAGES = "haproxy nginx-light"
+SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
+MAX_BLOCKS_WHILE_ISOLATED = 20
+"""A member notices its isolation about as soon as the others elect a leader. Its last-leader route would last 30 s."""
+
+pytestmark = pytest.mark.filterwarnings("ignore::urllib3.exceptions.InsecureRequestWarning")
+
+
+def list_unexplained_losses(audit: Audit) -> list[Transaction]:
+    """Leave out a transaction that had not reached the next leader yet when the wallet asked that one for a nonce."""
+    accepted = [each for each in audit.sent if not each.error]
+    replaced = [earlier for earlier, later in pairwise(accepted) if earlier.nonce == later.nonce]
+    return [each for each in audit.lost if each not in replaced]
+
+
+def read_health(url: str) -> int:
+    with requests.Session() as session:
+        session.trust_env = False
+        return session.get(f"{url}{HEALTH_PATH}", timeout=60, verify=False).status_code
+
+
+def wait_for_peers(lab: Settings) -> None:
+    def describe_peers() -> str | None:
+        counts = [int(execution.call_rpc(host, "net_peerCount"), 16) for host in lab.hosts]
+        return None if set(counts) == {HOSTS - 1} else f"peers {counts}"
+
+    wait_for("peered execution clients", describe_peers, timeout=180, interval=0.5)
+
+
+def count_rewinds(lab: Settings) -> int:
+    """Count how often a node has started with an execution client that was ahead."""
+    command = ["journalctl", "--quiet", "--output=cat", f"--unit={lab.layout.unit}", "--grep=execution layer ahead"]
+    return sum(len(machine.execute(host, command, check=False).stdout.splitlines()) for host in lab.hosts)
+
+
+@pytest.fixture(scope="module")
+def first(lab: Settings) -> Host:
+    return lab.hosts[0]
+
+
+def test_migration(lab: Settings, controller: Controller, first: Host, note: Callable[[str], None]) -> None:
+    with Wallet(lab, first) as wallet:
+        wallet.wait_for_delivery()
+        outcome = controller.run("migrate")
+        assert outcome.code == 0, outcome.errors()
+        audit = wallet.finish(first)
+    note(f"migration: {audit}")
+    receipt = history.receipt(lab, first)
+    assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
+    assert list_unexplained_losses(audit) == []
+    # Open connections are reset when the proxy is enabled, but the filter does not depend on one.
+    assert FILTER not in {each.stream for each in audit.interruptions}
+
+
+def test_an_isolated_leader_takes_no_transactions(
+    lab: Settings, controller: Controller, first: Host, note: Callable[[str], None]
+) -> None:
+    others = lab.hosts[1:]
+    urls = [f"http://{first.address}:{execution.ETH_PORT}", f"https://{first.address}:{front_ends.HOST_PORT}"]
+    front_ends.start_on_host(first, front_ends.PROXY_PORT)
+    if power.wait_for_leader(lab) != first:
+        controller.run_tags("lead", "-e", f"evnode_leader={first.name}")
+    wait_for_peers(lab)
+    with Wallet(lab, first) as wallet:
+        wallet.wait_for_delivery()
+        network.partition(lab, first, others)
+        max_height = (history.height(lab, others[0]) or 0) + MAX_BLOCKS_WHILE_ISOLATED
+
+        def describe_service() -> str | None:
+            height = history.height(lab, others[0]) or 0
+            statuses = [read_health(url) for url in urls]
+            if set(statuses) == {503}:
+                return None
+            assert height < max_height, f"the health path returns {statuses} long after the election"
+            return f"statuses {statuses}"
+
+        def describe_subscription() -> str | None:
+            return None if wallet.interruptions else "it is open"
+
+        wait_for("a failed health check", describe_service, timeout=120)
+        wait_for("the end of the subscription", describe_subscription, timeout=120)
+        noticed_at = time.time()
+        power.wait_for_leader(lab, others)
+        accepted = [each for each in wallet.sent if each.at > noticed_at and not each.error]
+        network.heal(lab, first)
+        power.wait_for_leader(lab)
+        audit = wallet.finish(first)
+    note(f"isolated leader: {audit}")
+    assert accepted == []
+    assert [each for each in list_unexplained_losses(audit) if each.at > noticed_at] == []
+    assert {each.stream for each in audit.interruptions} == {SUBSCRIPTION}
+    wait_for("a passed health check", lambda: None if set(map(read_health, urls)) == {200} else "failed", timeout=120)
+    evm.common_block_hash(lab, evm.wait_for_equal_heads(lab))
+
+
+def test_the_leaders_execution_client_is_killed(
+    lab: Settings, controller: Controller, first: Host, note: Callable[[str], None]
+) -> None:
+    """It returns without its newest blocks. This wallet uses nginx, for its WebSocket too."""
+    if power.wait_for_leader(lab) == first:
+        controller.run_tags("lead", "-e", f"evnode_leader={lab.hosts[1].name}")
+    leader = power.wait_for_leader(lab)
+    wait_for_peers(lab)
+    with Wallet(lab, first, tls_port=front_ends.HOST_PORT) as wallet:
+        height = wallet.wait_for_delivery()
+        machine.execute(leader, ["systemctl", "kill", "--signal=SIGKILL", execution.UNIT])
+        killed_at = time.time()
+        power.wait_for_leader(lab, timeout=600)
+        audit = wallet.finish(first, height)
+    note(f"execution client of {leader.name} killed: {audit}")
+    assert [each for each in list_unexplained_losses(audit) if each.at > killed_at] == []
+    assert (audit.interruptions, audit.missed_logs, audit.missed_heads) == ([], [], [])
+    assert Ledger(lab).find_second_blocks() == []
+    evm.common_block_hash(lab, evm.wait_for_equal_heads(lab))
+
+
+def test_rollback_with_an_execution_client_that_is_ahead(
+    lab: Settings, controller: Controller, first: Host, note: Callable[[str], None]
+) -> None:
+    """geth replaces the block itself. The scenario reth has the cases that need an unwind."""
+    wait_for_peers(lab)
+    transaction = abandoned_block.sign_spare_transfer(lab)
+    tip, rewinds = history.height(lab, first) or 1, count_rewinds(lab)
+    blocks = history.blocks(lab, first, 1, tip)
+    with Wallet(lab, first) as wallet:
+        height = wallet.wait_for_delivery()
+        with abandoned_block.at_handover(lab, first, transaction) as abandoned:
+            controller.run_tags("rollback")
+        audit = wallet.finish(first, height)
+    note(f"rollback, with abandoned blocks at {[each for each, _hash in abandoned]}: {audit}")
+    assert history.receipt(lab, first)["n"] + 1 in abandoned_block.list_replaced(first, abandoned)
+    assert "unwinding" not in history.events(lab, first)
+    assert history.single_problems(lab, blocks, cluster=True) == []
+    evm.common_block_hash(lab, evm.wait_for_equal_heads(lab))
+    assert (audit.interruptions, audit.missed_logs, audit.missed_heads) == ([], [], [])
+    # On a busy machine, the leader may abandon a block too. geth then forgets its nonces, and hands them out again.
+    if count_rewinds(lab) - rewinds <= len(abandoned):
+        assert list_unexplained_losses(audit) == []
