@@ -52,6 +52,7 @@ def _cluster(controller: Controller) -> None:
     assert outcome.code == 0, outcome.errors()
 
 
+@pytest.mark.extended
 def test_orphaned_block_is_reported(lab: Settings, controller: Controller, directory: Path) -> None:
     follower = power.wait_for_following_joiner(lab)
     height = history.receipt(lab, lab.hosts[0])["n"] - 2

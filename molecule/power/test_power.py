@@ -94,6 +94,7 @@ def lose_blocks(lab: Settings, controller: Controller, ledger: Ledger) -> tuple[
     pytest.fail("no power loss has lost a block")
 
 
+@pytest.mark.extended
 def test_blocks_that_no_store_has_halt_the_chain_until_a_rollback_is_forced(
     lab: Settings, controller: Controller, ledger: Ledger
 ) -> None:

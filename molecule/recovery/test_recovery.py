@@ -289,6 +289,7 @@ def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Contr
     assert find_problems(cluster) == []
 
 
+@pytest.mark.extended
 @WITHOUT_EVM
 def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controller: Controller) -> None:
     member = power.wait_for_following_joiner(cluster)

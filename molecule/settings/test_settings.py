@@ -27,7 +27,6 @@ from lab.testkit import alerts, history, power
 
 HOSTS = 3
 SETTINGS = {"evnode_self_repair": True}
-EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 OLDEST_DA_HEIGHT = 50
 BAD_VARIABLE = {"evnode_environment": {"GOMEMLIMIT": "2G"}}
 STANDIN_DA_ONLY = pytest.mark.skipif(
@@ -258,18 +257,14 @@ def test_a_frozen_leader_hands_over_and_repairs_itself(lab):
     assert history.find_double_signing(lab) == []
 
 
+@pytest.mark.extended
 @pytest.mark.usefixtures("cluster")
 def test_a_failure_on_the_last_member_reverts_all(lab, controller):
-    """Each member restarts twice, so only an extended run changes more than one."""
-    if EXTENDED:
-        last, changed, selection = power.wait_for_leader(lab), lab.hosts, {}
-    else:
-        last = power.wait_for_following_joiner(lab)
-        changed, selection = [last], {"evnode_restart": last.name}
+    last = power.wait_for_leader(lab)
     variables = {"GOMEMLIMIT": f"{{{{ '2G' if inventory_hostname == '{last.name}' else '2GiB' }}}}"}
-    outcome = restart(controller, "last", {"evnode_environment": variables, **selection})
+    outcome = restart(controller, "last", {"evnode_environment": variables})
     assert outcome.code != 0 and "malformed GOMEMLIMIT" in outcome.text, outcome.errors()
-    for host in changed:
+    for host in lab.hosts:
         assert f"{host.name} runs with its previous settings again" in outcome.text, outcome.tail()
     assert members_with(lab, "GOMEMLIMIT") == []
     kill_the_leader(lab)
