@@ -12,7 +12,6 @@ import time
 import pytest
 
 from lab import execution, fleet, machine
-from lab.errors import LabError
 from lab.soak.faults import FAULTS, Target
 from lab.testkit import abandoned_block, evm, halt, history, power, recovery
 from lab.testkit.clients import Client
@@ -25,6 +24,7 @@ EXECUTION = "geth on node-1"
 PACKAGES = "haproxy bindfs"
 DISK = "loop"
 RATE = 3
+SELF_REPAIR_TIMEOUT_S = 900
 SHARE = "/mnt/share"
 
 
@@ -75,6 +75,9 @@ def test_migration(controller, traffic):
 
 
 def test_the_printed_command_repairs_the_operators_client(cluster, controller, traffic, note):
+    """The inventory names that client, so the service that would start a self-repair is stopped."""
+    monitor = f"evnode-da-{cluster.layout.unit}.service"
+    machine.execute(cluster.hosts[0], ["systemctl", "stop", monitor])
     host, height = abandon_block_on(cluster, controller, cluster.hosts[:1])
     time.sleep(45)
     status = controller.run_tags("status").text
@@ -82,12 +85,14 @@ def test_the_printed_command_repairs_the_operators_client(cluster, controller, t
     assert execution.head(host)[0] == height
     note(f"repair by restart: {controller.run_tags('restart', '-e', f'evnode_restart={host.name}').seconds:.0f} s")
     assert "unwound" in history.events(cluster, host)
+    machine.execute(host, ["systemctl", "start", monitor])
 
 
-def test_a_managed_client_repairs_itself(cluster, controller, traffic, note):
-    host, _height = abandon_block_on(cluster, controller, cluster.hosts[1:])
+@pytest.mark.parametrize("members", [slice(1, None), slice(0, 1)], ids=["managed", "named"])
+def test_a_client_repairs_itself(cluster, controller, traffic, note, members):
+    host, _height = abandon_block_on(cluster, controller, cluster.hosts[members])
     began_at = time.monotonic()
-    power.wait_for_leader(cluster, timeout=300)
+    power.wait_for_leader(cluster, timeout=SELF_REPAIR_TIMEOUT_S)
     note(f"self-repair: in sync {time.monotonic() - began_at:.0f} s after the partition")
     assert "unwound" in history.events(cluster, host, run="self-repair")
 
@@ -159,21 +164,41 @@ def test_leader_failure(cluster, controller, note, number):
     others, first = [host for host in cluster.hosts if host != leader], history.height(cluster, leader)
     with Client(cluster, others[0], RATE) as client:
         time.sleep(2 + number / 10)
-        failed_at, repair = time.time(), ""
+        failed_at = time.time()
         with FAULTS[kind].inject(Target(cluster, cluster.hosts, leader, victim=leader, other=others[0])):
             if kind == "partition":
                 power.wait_for_leader(cluster, others)
-        try:
-            power.wait_for_leader(cluster)
-        except LabError:
-            assert leader == cluster.hosts[0], "only the operator's own client may need a command"
-            assert f"Reason: abandoned-block ({leader.name})" in controller.run_tags("status").text
-            controller.run_tags("restart", "-e", f"evnode_restart={leader.name}")
-            repair = ", with the printed command"
+        power.wait_for_leader(cluster, timeout=SELF_REPAIR_TIMEOUT_S)
         seconds = time.time() - failed_at
     count = client.count()
-    note(f"{kind} of {leader.name}: all in sync {seconds:.0f} s after it began{repair}; {count}")
+    note(f"{kind} of {leader.name}: all in sync {seconds:.0f} s after it began; {count}")
     # A transaction that was not passed on yet may be lost, and its nonce then blocks the later ones.
     assert [each for each in count.lost if each.at + each.seconds < failed_at - 0.5] == []
     assert Ledger(cluster).find_second_blocks(first) == []
     evm.common_block_hash(cluster, evm.wait_for_equal_heads(cluster))
+
+
+@pytest.mark.parametrize("index", [0, 1], ids=["target", "full-node"])
+def test_a_rollback_unwinds_an_abandoned_block(cluster, controller, note, index):
+    """Only a leader can be ahead of the last block. Each case migrates the chain, unless it is a cluster already."""
+    host = cluster.hosts[index]
+    if history.mode(cluster, cluster.hosts[0]) != "raft":
+        controller.run_tags("all")
+    if power.wait_for_leader(cluster) != host:
+        controller.run_tags("lead", "-e", f"evnode_leader={host.name}")
+    transaction = abandoned_block.sign_spare_transfer(cluster)
+    known, tip = len(history.events(cluster, host)), history.height(cluster, host)
+    blocks = history.blocks(cluster, host, tip, tip)
+    with abandoned_block.at_handover(cluster, host, transaction) as abandoned:
+        outcome = controller.run_tags("rollback")
+    assert abandoned, f"the execution client of {host.name} has not executed the extra block"
+    assert "abandoned-block" not in outcome.text, outcome.tail()
+    assert history.single_problems(cluster, blocks, cluster=True) == []
+    history.wait_for_height(cluster, abandoned[-1][0] + history.PROGRESS_BLOCKS, timeout=300)
+    events = history.events(cluster, host)[known:]
+    assert [event for event in events if event.startswith("unw")] == ["unwinding", "unwound"]
+    if host == cluster.hosts[0]:
+        assert events.index("unwound") < events.index("committed")
+    assert abandoned_block.list_replaced(host, abandoned) == [height for height, _hash in abandoned]
+    evm.common_block_hash(cluster, evm.wait_for_equal_heads(cluster))
+    note(f"rollback with an unwind on {host.name}: {history.max_block_gap_s(cluster, cluster.hosts[0], tip):.1f} s")
