@@ -20,7 +20,7 @@ from pathlib import Path
 
 from lab import chain, delay, execution, fleet
 from lab.errors import LabError
-from lab.settings import CHECKOUT, from_environment
+from lab.settings import CHECKOUT, Host, from_environment
 from lab.shell import exit_on_sigterm
 from lab.soak import checks, picture, summary
 from lab.soak.cluster import Cluster
@@ -29,6 +29,7 @@ from lab.soak.observer import Observer
 from lab.soak.record import Event, Record
 from lab.testkit import alerts, front_ends, history, partial_faults, power
 from lab.testkit.clients import Client
+from lab.testkit.wallet import Wallet
 
 _SETTLE_S = 15.0
 
@@ -36,10 +37,13 @@ _SETTLE_S = 15.0
 class Soak:
     def __init__(self, cluster: Cluster, record: Record, options: argparse.Namespace) -> None:
         self._cluster, self._record, self._options, self._lab = cluster, record, options, cluster.lab
-        # Each block that changes the state of testapp makes all later headers longer, by gigabytes an hour.
-        self._client = Client(
-            self._lab, self._lab.hosts[0], options.rate, tls_port=front_ends.HOST_PORT, changes_state=False
-        )
+        self._client: Client | Wallet
+        sequencer, tls_port = self._lab.hosts[0], front_ends.HOST_PORT
+        if record.is_evm:
+            self._client = Wallet(self._lab, sequencer, options.rate, tls_port=tls_port)
+        else:
+            # Each block that changes the state of testapp makes all later headers longer, by gigabytes an hour.
+            self._client = Client(self._lab, sequencer, options.rate, tls_port=tls_port, changes_state=False)
         self._observer = Observer(self._lab, record, self._client)
         purposes, rng = options.ports or list(partial_faults.member_ports(self._lab)), random.Random(options.seed)
         self._purposes = {kind: shuffle_forever(purposes, rng) for kind, fault in FAULTS.items() if fault.closes_port}
@@ -49,6 +53,9 @@ class Soak:
         with delay.between_hosts(self._lab, self._options.rtt_ms / 2000), observer.running():
             with self._sending():
                 migration = self._run_playbook("migration")
+                if isinstance(self._client, Wallet):
+                    cluster.route_nginx_through_proxy()
+                    self._client.wait_for_delivery()
                 cluster.start_full_node()
                 with alerts.run_prometheus(self._lab, directory, cluster.write_prometheus_config()) as prometheus:
                     observer.prometheus = prometheus
@@ -59,7 +66,7 @@ class Soak:
                         observer.prometheus = None
                 self._record.problems += [f"{name} does not prune" for name in cluster.list_unpruned()]
                 cluster.run("verify", "--tags", "verify")
-                self._client.move_to(sequencer)
+                self._move_client(sequencer)
                 print(self._run_playbook("rollback", "--tags", "rollback"), flush=True)
             # If a served block was lost, its height has been signed again by then.
             history.wait_for_height(self._lab, max(observer.ledger.published) + 1, [sequencer, self._lab.hosts[3]])
@@ -69,8 +76,17 @@ class Soak:
         try:
             with self._client:
                 yield
+                if isinstance(self._client, Wallet):
+                    self._client.wait_for_delivery()
+                    self._client.stop_sending()
+                    time.sleep(_SETTLE_S)  # its filter and its subscription keep running
         finally:
             time.sleep(_SETTLE_S)  # also after an error, or the last transactions would count as lost
+
+    def _move_client(self, host: Host) -> None:
+        """Act as a load balancer. A wallet stays with its member."""
+        if not isinstance(self._client, Wallet):
+            self._client.move_to(host)
 
     def _run_playbook(self, name: str, *arguments: str) -> Event:
         event = Event(name, time.time())
@@ -99,9 +115,9 @@ class Soak:
         victim, other = (leader, follower) if is_at_leader else (follower, leader)
         purpose = next(self._purposes[kind]) if fault.closes_port else None
         target = Target(self._lab, members.hosts, leader, victim, other, purpose)
-        self._client.move_to(victim if fault.is_harmless else other)
+        self._move_client(victim if fault.is_harmless else other)
         time.sleep(1 + rng.random())
-        event = build_event(kind, target, time.time())
+        event = build_event(kind, target, time.time(), self._lab.hosts[0] if self._record.is_evm else None)
         self._record.events.append(event)
         with fault.inject(target):
             time.sleep(rng.choice(fault.durations_s))
@@ -122,14 +138,16 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m lab.soak", description=__doc__)
     parser.add_argument("--minutes", type=float, default=60, help="how long to inject faults (MINUTES)")
     parser.add_argument("--interval", type=float, default=180, help="min seconds from one fault to the next")
-    parser.add_argument("--faults", nargs="+", choices=FAULTS, default=list(FAULTS))
+    is_evm = execution.IS_RETH or execution.is_enabled()
+    faults = [kind for kind, fault in FAULTS.items() if is_evm or not fault.kills_client]
+    parser.add_argument("--faults", nargs="+", choices=faults, default=faults)
     parser.add_argument("--once", action="store_true", help="inject --faults in their order, and ignore --minutes")
-    ports = ["raft", "p2p", "watch", "client", *(["execution"] if execution.IS_RETH else [])]
+    ports = ["raft", "p2p", "watch", "client", *(["execution"] if is_evm else [])]
     parser.add_argument("--ports", nargs="+", choices=ports, help="the ports to close, in turn; default: all")
     parser.add_argument("--leader-share", type=float, default=0.7, help="the share of faults that hit the leader")
     parser.add_argument("--block-ms", type=int, default=250, help="the chain's block time (BLOCK_MS)")
     parser.add_argument("--rtt-ms", type=float, default=10)
-    parser.add_argument("--rate", type=float, default=5, help="transactions per second")
+    parser.add_argument("--rate", type=float, default=5, help="transactions per second; a wallet waits for each")
     parser.add_argument("--seed", type=int, default=0)
     options = parser.parse_args(argv)
     if not os.environ.get("EVNODE_BINARY") or not os.environ.get("DA_COMMAND"):

@@ -11,12 +11,15 @@ import statistics
 from collections import defaultdict
 from collections.abc import Iterator
 
-from lab.soak.record import Record, Request, Usage
+from lab.soak.record import Event, Record, Request, Usage
 
 _GOSSIP_S = 0.5
 """By then, a peered execution client has passed a transaction on."""
 HELD_S = 3.0
-"""A node takes transactions from its application once a second, and needs as long to notice a lost quorum."""
+"""A node takes transactions from its application once a second, and needs as long to notice a lost quorum.
+
+Also the time for which a member that is cut off may keep accepting transactions.
+"""
 _MAX_WAIT_S = 35.0
 """The proxy responds within 28 s."""
 _MAX_SILENT_OUTAGE_S = 60.0
@@ -34,6 +37,7 @@ def find_problems(record: Record) -> list[str]:
         *record.problems,
         *(str(event) for event in record.events if event.operator_action),
         *_find_lost_transactions(record),
+        *_find_gaps(record),
         *_find_hanging_requests(record),
         *_find_false_alerts(record),
         *_find_silent_outages(record),
@@ -43,14 +47,37 @@ def find_problems(record: Record) -> list[str]:
 
 
 def _find_lost_transactions(record: Record) -> Iterator[str]:
-    failures = [event.began_at for event in record.events if event.hits_leader]
     max_age_s = _GOSSIP_S if record.is_evm else HELD_S
+    # A killed execution client accepts nothing until it returns, and must lose nothing from then on.
+    spans = [
+        (event.began_at - max_age_s, event.ended_at if event.kills_client else event.began_at + HELD_S)
+        for event in record.events
+        if event.hits_leader or event.hits_wallet
+    ]
 
     def was_held(request: Request) -> bool:
-        return any(-HELD_S <= failed_at - (request.at + request.seconds) <= max_age_s for failed_at in failures)
+        return any(first <= request.at + request.seconds <= last for first, last in spans)
 
     if lost := [request for request in record.requests if request.is_lost and not was_held(request)]:
-        yield f"{len(lost)} accepted transactions that no failing leader held were lost, {_since(record, lost[0].at)}"
+        yield f"{len(lost)} accepted transactions that no failing member held were lost, {_since(record, lost[0].at)}"
+
+
+def _find_gaps(record: Record) -> Iterator[str]:
+    """The filter and the subscription must be complete while their member and its execution client are well."""
+
+    def find_end(event: Event) -> float:
+        return max(event.ended_at, event.healthy_at)
+
+    def restarts_client(event: Event) -> bool:
+        return any(event.began_at <= at <= find_end(event) + HELD_S for at in record.client_restarts)
+
+    excusing = [event for event in record.events if event.hits_wallet or restarts_client(event)]
+    times: dict[str, list[float]] = defaultdict(list)
+    for gap in record.gaps:
+        if not any(event.began_at - HELD_S <= gap.at <= find_end(event) + HELD_S for event in excusing):
+            times[gap.what].append(gap.at)
+    for what, unexcused in times.items():
+        yield f"{what} {len(unexcused)} times while the wallet's member was well, {_since(record, min(unexcused))}"
 
 
 def _find_hanging_requests(record: Record) -> Iterator[str]:

@@ -59,6 +59,11 @@ class Cluster:
             raise LabError(f"{name} has failed: {outcome.errors()}")
         return outcome.text
 
+    def route_nginx_through_proxy(self) -> None:
+        """At the client port, a local program bypasses the proxy if the execution clients are peers."""
+        for host in self.members.hosts:
+            front_ends.reload_on_host(host, front_ends.PROXY_PORT)
+
     def start_full_node(self) -> None:
         host = self.lab.hosts[3]
         if execution.is_enabled():

@@ -48,6 +48,12 @@ class Fault(NamedTuple):
     """The victim is always the leader. Its node keeps running, but may transfer leadership."""
     closes_port: bool = False
     hangs_requests: bool = False
+    cuts_off: bool = False
+    """The victim, or without one every member, cannot serve a wallet that stays with it."""
+    is_unreachable: bool = False
+    """Clients cannot reach the victim either, so their requests time out."""
+    kills_client: bool = False
+    """It needs an EVM chain."""
 
     @property
     def is_harmless(self) -> bool:
@@ -62,8 +68,15 @@ def _signal_node(number: signal.Signals, target: Target) -> Iterator[None]:
 
 
 @contextlib.contextmanager
-def _partition(target: Target) -> Iterator[None]:
-    network.partition(target.lab, target.victim, [])
+def _kill_client(target: Target) -> Iterator[None]:
+    machine.execute(target.victim, ["systemctl", "kill", "--signal=SIGKILL", execution.UNIT])
+    yield
+
+
+@contextlib.contextmanager
+def _partition(target: Target, *, keeps_clients: bool = False) -> Iterator[None]:
+    others = [host for host in target.lab.hosts if host != target.victim]
+    network.partition(target.lab, target.victim, others if keeps_clients else [])
     try:
         yield
     finally:
@@ -94,29 +107,37 @@ def _hang_application(target: Target) -> contextlib.AbstractContextManager[None]
 
 
 _partial = functools.partial(Fault, durations_s=_PARTIAL_S, stops_node=False, is_partial=True)
+_unreachable = functools.partial(Fault, cuts_off=True, is_unreachable=True)
 
 FAULTS = {
     "kill": Fault(functools.partial(_signal_node, signal.SIGKILL)),
     "stop": Fault(functools.partial(_signal_node, signal.SIGTERM)),
-    "power-loss": Fault(lambda on: cut_power(on.lab, on.victim), (15, 80)),
-    "partition": Fault(_partition, (15, 80)),
-    "reboot": Fault(_reboot),
+    "kill-client": Fault(_kill_client, cuts_off=True, kills_client=True),
+    "power-loss": _unreachable(lambda on: cut_power(on.lab, on.victim), (15, 80)),
+    "partition": _unreachable(_partition, (15, 80)),
+    "isolation": Fault(functools.partial(_partition, keeps_clients=True), (15, 80), cuts_off=True),
+    "reboot": _unreachable(_reboot),
     "firewall-reload": Fault(_reload_firewall, stops_node=False),
     "da-outage": Fault(lambda on: chain.da_paused(on.lab), (200,), stops_node=False, has_victim=False),
     "restart-all": Fault(_restart_all, has_victim=False),
-    "network-outage": Fault(lambda on: partial_faults.disconnect(on.lab, on.members), (5,), has_victim=False),
+    "network-outage": Fault(
+        lambda on: partial_faults.disconnect(on.lab, on.members), (5,), has_victim=False, cuts_off=True
+    ),
     "closed-port": _partial(lambda on: partial_faults.close_port(on.victim, on.port, on.members), closes_port=True),
     "closed-port-pair": _partial(
         lambda on: partial_faults.close_port_between(on.victim, on.other, on.port), closes_port=True
     ),
-    "broken-proxy": _partial(lambda on: partial_faults.break_proxy(on.lab, on.victim), hangs_requests=True),
-    "hung-application": _partial(_hang_application, hangs_requests=True),
+    "broken-proxy": _partial(
+        lambda on: partial_faults.break_proxy(on.lab, on.victim), hangs_requests=True, cuts_off=True
+    ),
+    "hung-application": _partial(_hang_application, hangs_requests=True, cuts_off=True),
 }
 
 
-def build_event(kind: str, target: Target, now: float) -> Event:
+def build_event(kind: str, target: Target, now: float, wallet_host: Host | None = None) -> Event:
     """Return the record of a fault that begins now. It tells the checks what the fault excuses."""
     fault = FAULTS[kind]
+    is_at_wallet = wallet_host is not None and (target.victim == wallet_host or not fault.has_victim)
     # Followers that cannot connect to the leader's Raft port may replace it without a drain.
     is_failure = fault.stops_node or target.purpose == "raft"
     return Event(
@@ -124,7 +145,9 @@ def build_event(kind: str, target: Target, now: float) -> Event:
         now,
         target.victim.name if fault.has_victim else "",
         hits_leader=is_failure and (target.victim == target.leader or not fault.has_victim),
-        hangs_requests=fault.hangs_requests,
+        hangs_requests=fault.hangs_requests or (is_at_wallet and fault.is_unreachable),
+        hits_wallet=is_at_wallet and fault.cuts_off,
+        kills_client=fault.kills_client,
         ended_at=now,
     )
 

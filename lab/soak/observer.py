@@ -16,28 +16,26 @@ from pathlib import Path
 
 from lab import chain, execution, machine
 from lab.errors import LabError
-from lab.execution.traffic import sign_transfer
 from lab.rpc import RpcError
 from lab.settings import Host, Settings
-from lab.soak.record import Record, Request, Usage
+from lab.soak.record import Gap, Record, Request, Usage
 from lab.testkit.alerts import Prometheus
 from lab.testkit.clients import Client
 from lab.testkit.ledger import Ledger
+from lab.testkit.wallet import Audit, Wallet
 
 _INTERVAL_S = 2.0
 _SERVICES = ("guard", "watch", "da", "proxy")
-_LOST_AFTER_S = 30.0
 
 
 class Observer:
-    def __init__(self, lab: Settings, record: Record, client: Client) -> None:
+    def __init__(self, lab: Settings, record: Record, client: Client | Wallet) -> None:
         self._lab, self._record, self._client = lab, record, client
         self.ledger = Ledger(lab)
         self.prometheus: Prometheus | None = None
         self._read_up_to = dict.fromkeys(lab.hosts, 0)
         self._included: set[bytes] = set()
-        self._sent_again: set[bytes] = set()
-        self._nonce, self._nonce_since = 0, time.time()
+        self._client_pids: set[int] = set()
 
     @contextlib.contextmanager
     def running(self) -> Iterator[None]:
@@ -63,6 +61,8 @@ class Observer:
                 self._read_blocks(host)
             with contextlib.suppress(OSError, LabError):
                 self._read_usage(host)
+        if isinstance(self._client, Wallet):
+            self._follow_wallet(self._client)
         if prometheus := self.prometheus:
             with contextlib.suppress(TimeoutError):
                 for name in prometheus.firing():
@@ -79,21 +79,16 @@ class Observer:
                 self._read_up_to[host] = height
                 if not self._record.is_evm:
                     self._included.update(block.transactions)
-            if self._record.is_evm and node.is_leader() is not False:
-                self._follow_nonce(host)
 
-    def _follow_nonce(self, host: Host) -> None:
-        """Count what the client has executed. Send a lost transaction again, because it blocks all later ones."""
-        (sender,) = execution.accounts()
-        nonce = int(execution.call_rpc(host, "eth_getTransactionCount", sender, "latest"), 16)
-        if nonce > self._nonce:
-            self._included.update(bytes(sign_transfer(each).raw_transaction) for each in range(self._nonce, nonce))
-            self._nonce, self._nonce_since = nonce, time.time()
-        elif nonce == self._nonce and time.time() > self._nonce_since + _LOST_AFTER_S:
-            missing, self._nonce_since = sign_transfer(nonce), time.time()
-            if not execution.call_rpc(host, "eth_getTransactionByHash", missing.hash.to_0x_hex()):
-                self._sent_again.add(bytes(missing.raw_transaction))
-                self._client.send_again(bytes(missing.raw_transaction))
+    def _follow_wallet(self, wallet: Wallet) -> None:
+        for host in filter(machine.is_on, self._lab.hosts):
+            with contextlib.suppress(RpcError):
+                wallet.read_chain(host)
+        with contextlib.suppress(OSError, LabError):
+            pids = machine.pids(wallet.host, f"{execution.UNIT}.service")
+            if self._client_pids and pids and not pids & self._client_pids:
+                self._record.client_restarts.append(time.time())
+            self._client_pids = pids or self._client_pids
 
     def _read_usage(self, host: Host) -> None:
         for service in _SERVICES:
@@ -109,9 +104,18 @@ class Observer:
         self._record.problems += self.ledger.describe_second_blocks()
         # The first block has the time of the genesis.
         self._record.block_times = [min(times) / 1e9 for _height, times in sorted(self.ledger.published.items())][1:]
-        lost = {each.transaction for each in self._client.sent} - self._included | self._sent_again
+        if isinstance(self._client, Wallet):
+            self._record_audit(self._client.audit())
+            return
         for each in self._client.sent:
-            is_lost = not each.error and each.transaction in lost
+            is_lost = not each.error and each.transaction not in self._included
             self._record.requests.append(Request(each.at, each.seconds, each.error, is_lost))
-            if is_lost:
-                lost.remove(each.transaction)
+
+    def _record_audit(self, audit: Audit) -> None:
+        record, lost = self._record, set(audit.lost)
+        record.requests += [Request(each.at, each.seconds, each.error, each in lost) for each in audit.sent]
+        record.gaps += [Gap(each.at, f"the {each.stream} ended") for each in audit.interruptions]
+        for what, heights in (("a log was missed", audit.missed_logs), ("a head was missed", audit.missed_heads)):
+            # The wallet may have read a block after the last poll of the stores.
+            times = (min(self.ledger.published.get(height) or {time.time_ns()}) for height in heights)
+            record.gaps += [Gap(time_ns / 1e9, what) for time_ns in times]

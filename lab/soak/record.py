@@ -11,13 +11,18 @@ from typing import NamedTuple
 
 @dataclass
 class Event:
-    """A fault or a playbook run. `in_sync_at`: all members had new blocks. `healthy_at`: `status` agreed."""
+    """A fault or a playbook run. `in_sync_at`: all members had new blocks. `healthy_at`: `status` agreed.
+
+    `hits_wallet`: it cuts off the member of an EVM chain's wallet, or stops that member's proxy or execution client.
+    """
 
     kind: str
     began_at: float
     victim: str = ""
     hits_leader: bool = False
     hangs_requests: bool = False
+    hits_wallet: bool = False
+    kills_client: bool = False
     ended_at: float = 0.0
     in_sync_at: float = 0.0
     healthy_at: float = 0.0
@@ -44,6 +49,13 @@ class Request(NamedTuple):
     is_lost: bool
 
 
+class Gap(NamedTuple):
+    """Something that the wallet's filter or subscription has not delivered, or the end of either."""
+
+    at: float
+    what: str
+
+
 class Usage(NamedTuple):
     """The anonymous memory and the open files of one process of a service."""
 
@@ -56,12 +68,17 @@ class Usage(NamedTuple):
 
 @dataclass
 class Record:
-    """`alerts`: the times at which each alert was seen firing. `problems`: what was found during the run."""
+    """`alerts`: the times at which each alert was seen firing. `problems`: what was found during the run.
+
+    `client_restarts`: when the execution client of the wallet's member was seen with a new process.
+    """
 
     is_evm: bool
     events: list[Event] = field(default_factory=list)
     block_times: list[float] = field(default_factory=list)
     requests: list[Request] = field(default_factory=list)
+    gaps: list[Gap] = field(default_factory=list)
+    client_restarts: list[float] = field(default_factory=list)
     alerts: dict[str, list[float]] = field(default_factory=dict)
     usage: list[Usage] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)

@@ -115,9 +115,6 @@ class Client:
         """Send further requests to another member, as a load balancer would."""
         self._address = host.address
 
-    def send_again(self, transaction: bytes) -> None:
-        self._unused.append(transaction)
-
     def _transactions(self) -> t.Iterator[bytes]:
         if execution.is_enabled():
             (sender,) = execution.accounts()

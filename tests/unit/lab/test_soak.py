@@ -13,12 +13,14 @@ import pytest
 
 from lab.soak import __main__ as soak
 from lab.soak.checks import find_problems
-from lab.soak.faults import FAULTS
-from lab.soak.record import Event, Record, Request, Usage
+from lab.soak.faults import FAULTS, Target, build_event
+from lab.soak.record import Event, Gap, Record, Request, Usage
 from lab.soak.summary import format_table
 
 KILL = Event("kill", 100, "node-1", hits_leader=True, ended_at=100, healthy_at=130)
 HANG = Event("hung-application", 100, "node-1", hangs_requests=True, ended_at=250, healthy_at=280)
+CUT = Event("isolation", 100, "node-1", hits_wallet=True, ended_at=180, healthy_at=210)
+KILL_CLIENT = Event("kill-client", 100, "node-2", hits_leader=True, kills_client=True, ended_at=100.2, healthy_at=130)
 
 
 def lost_at(at):
@@ -43,6 +45,15 @@ def usage(memory_step, files_step, restart_every=100):
         ({"requests": lost_at(99)}, None),
         ({"requests": lost_at(99), "is_evm": True}, "were lost"),
         ({"requests": lost_at(110)}, "were lost"),
+        ({"events": [CUT], "requests": lost_at(102.9), "is_evm": True}, None),
+        ({"events": [CUT], "requests": lost_at(103.1), "is_evm": True}, "were lost"),
+        ({"events": [KILL_CLIENT], "requests": lost_at(99.9), "is_evm": True}, None),
+        ({"events": [KILL_CLIENT], "requests": lost_at(102), "is_evm": True}, "were lost"),
+        ({"gaps": [Gap(101, "the filter ended")]}, "the filter ended 1 times"),
+        ({"gaps": [Gap(101, "a head was missed")], "client_restarts": [120]}, None),
+        ({"gaps": [Gap(101, "a head was missed")], "client_restarts": [300]}, "a head was missed"),
+        ({"events": [CUT], "gaps": [Gap(185, "a head was missed")]}, None),
+        ({"events": [CUT], "gaps": [Gap(250, "a log was missed")]}, "a log was missed"),
         ({"requests": [Request(100, 28, "status 502", is_lost=False)]}, None),
         ({"requests": [Request(100, 60, "status 504", is_lost=False)]}, "no response"),
         ({"alerts": {"EvnodeMemberDown": [120]}}, None),
@@ -105,6 +116,27 @@ def test_where_the_client_is_and_what_a_fault_excuses(monkeypatch, arguments, cl
     found = {"loss": event.hits_leader, "hang": event.hangs_requests, "election": not record.problems}
     assert {name for name, is_excused in found.items() if is_excused} == excuses
     assert soak.Client().move_to.call_args.args[0].name == client
+
+
+@pytest.mark.parametrize(
+    ("kind", "victim", "excuses"),
+    [
+        ("kill", "own", set()),
+        ("restart-all", "own", set()),
+        ("isolation", "own", {"gap"}),
+        ("isolation", "other", set()),
+        ("kill-client", "own", {"gap"}),
+        ("power-loss", "own", {"gap", "hang"}),
+        ("power-loss", "other", set()),
+        ("network-outage", "other", {"gap"}),
+    ],
+)
+def test_what_a_fault_excuses_for_a_wallet(kind, victim, excuses):
+    hosts = {name: SimpleNamespace(name=name) for name in ("own", "other")}
+    event = build_event(kind, Target(None, [], hosts["other"], hosts[victim], None), 0, hosts["own"])
+    assert {
+        name for name, is_excused in (("gap", event.hits_wallet), ("hang", event.hangs_requests)) if is_excused
+    } == excuses
 
 
 def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_repairs():
