@@ -50,6 +50,7 @@ options:
       - V(upgrade_completed) deletes the previous binaries if the installed one has O(program_sha256).
       - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
       - V(client_found) changes nothing. It returns the execution client's unit.
+      - V(client_repaired) removes an abandoned block from the execution client, if the started node rejects one.
       - V(data_moved) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
         aside. It refuses if this member is the leader.
       - V(joined) ensures that the node is a cluster member, is in sync and receives new blocks. The node is restarted
@@ -100,6 +101,7 @@ options:
       - upgrade_completed
       - restart_checked
       - client_found
+      - client_repaired
       - data_moved
       - joined
       - services_installed
@@ -258,7 +260,7 @@ restart_reason:
   type: str
 repairs:
   description: A sentence for each abandoned block that was removed from the execution client. Each is also a warning.
-  returned: if O(state=joined) or O(state=leadership_transferred) has removed a block
+  returned: if O(state=joined), O(state=client_repaired) or O(state=leadership_transferred) has removed a block
   type: list
   elements: str
 client_unit:

@@ -6,16 +6,20 @@
 
 from __future__ import annotations
 
+import contextlib
+
 from .._member import seal
 from .._member.abandoned_block import find_rejected_height
 from .._member.client_peers import read_peers
 from .._member.member import Member
 from .._member.unwind import unwind_head
+from .._node.execution import ExecutionClient, ExecutionError
+from .._node.rpc import NodeClient, RpcError
 from .._system import journal
 from .._system.errors import HaError
 from .._system.playbook import playbook_command
 from .._system.process import Runner
-from .._system.wait import Clock
+from .._system.wait import Clock, wait_until
 
 
 def find_abandoned_height(member: Member, run: Runner) -> int | None:
@@ -40,6 +44,29 @@ def repair_client(member: Member, height: int, run: Runner, clock: Clock) -> Non
             f"{problem}, and {exc.message.rstrip('.')}. Run {playbook_command('rebuild')} "
             f"-e evnode_rebuild={member.name} -e evnode_seed=copy"
         ) from exc
+
+
+def repair_if_abandoned(member: Member, run: Runner, clock: Clock) -> None:
+    """Wait until a started node has stored the height of its client's head, and repair the client if it cannot.
+
+    The caller reports a node that does neither.
+    """
+    try:
+        head = ExecutionClient(member.execution_url("eth_url")).height()
+    except ExecutionError:
+        return
+
+    def is_stored() -> bool:
+        with contextlib.suppress(RpcError):
+            return NodeClient(member.profile["rpc_address"]).poll_height() >= head
+        return False
+
+    result = wait_until(
+        lambda: (find_abandoned_height(member, run), is_stored()), any, timeout=member.timeout, interval=1, clock=clock
+    )
+    abandoned, _is_stored = result.last
+    if abandoned:
+        repair_client(member, abandoned, run, clock)
 
 
 def read_repairs(member: Member) -> dict[str, str]:

@@ -387,6 +387,17 @@ def check_leading(member: Member, _check: bool) -> StateResult:
     return StateResult([])
 
 
+def check_client(member: Member, check: bool) -> StateResult:
+    """Remove an abandoned block from the execution client of a member that has just been started."""
+    from .._system.process import run
+    from .._system.wait import SYSTEM_CLOCK
+    from .repair_client import repair_if_abandoned
+
+    if member.profile["execution"] and not check:
+        repair_if_abandoned(member, run, SYSTEM_CLOCK)
+    return StateResult([])
+
+
 def wait_for_da(member: Member, _check: bool) -> StateResult:
     """Fail unless the DA-included height catches up or advances."""
     from .._facts.da import wait_for_inclusion
@@ -540,6 +551,7 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "upgrade_completed": complete_upgrade,
     "restart_checked": check_pending_restart,
     "client_found": find_client,
+    "client_repaired": lambda member, check: _report_repairs(check_client, member, check),
     "data_moved": empty_data,
     "joined": lambda member, check: _report_repairs(join_cluster, member, check),
     "services_installed": install_services,

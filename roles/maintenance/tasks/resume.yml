@@ -27,6 +27,13 @@
         name: evnode.sequencer_ha.raft_bootstrap
         tasks_from: outage.yml
 
+    - name: Remove an abandoned block from the execution client
+      evnode.sequencer_ha.member:
+        state: client_repaired
+        client: "{{ evnode_execution_client | default(omit, true) }}"
+        timeout: "{{ evnode_block_timeout }}"
+      when: inventory_hostname == evnode_maintenance and evnode_execution_rpc | length > 0
+
     - name: Wait for a new block on the member
       evnode.sequencer_ha.node_status_info:
         unit: "{{ evnode_unit }}"

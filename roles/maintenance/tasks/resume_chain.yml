@@ -82,6 +82,13 @@
         name: evnode.sequencer_ha.raft_bootstrap
         tasks_from: outage.yml
 
+    - name: Remove an abandoned block from the execution client
+      evnode.sequencer_ha.member:
+        state: client_repaired
+        client: "{{ evnode_execution_client | default(omit, true) }}"
+        timeout: "{{ evnode_block_timeout }}"
+      when: maintenance_is_resumed and evnode_execution_rpc | length > 0
+
     - name: Wait until the node responds
       evnode.sequencer_ha.node_status_info:
         unit: "{{ evnode_unit }}"

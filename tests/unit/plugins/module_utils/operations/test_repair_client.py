@@ -33,6 +33,15 @@ def host(monkeypatch, fake_clock):
     return fake
 
 
+@pytest.mark.parametrize(("logged", "unwound"), [(75, [("reth", 70)]), (70, [])], ids=["replaced", "may be committed"])
+def test_a_resumed_member_is_repaired(host, monkeypatch, fake_clock, logged, unwound):
+    host.logged = logged
+    monkeypatch.setattr(repair_client, "ExecutionClient", lambda _url: SimpleNamespace(height=lambda: 70))
+    monkeypatch.setattr(repair_client, "NodeClient", lambda _address: SimpleNamespace(poll_height=lambda: 69))
+    repair_client.repair_if_abandoned(MEMBER._replace(profile={**MEMBER.profile, "rpc_address": ""}), None, fake_clock)
+    assert host.unwound == unwound
+
+
 def test_the_member_catches_up_after_the_repair(host):
     assert host.wait()[0] > 70 and host.unwound == [("reth", 70)]
 
