@@ -126,6 +126,9 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
     )
     sequencer, trust = run.sequencer, str(run.settings.get("evnode_rollback_trust") or "")
     error = rollback_error(results, last_block, sequencer, trust, run.chain["missing"])
+    is_planned = not trust and _is_producing(run, cluster)
+    if not error and is_planned:
+        error = _describe_abandoned(cluster)
     if not error and not trust:
         error = _describe_stranded(cluster, sequencer) or _describe_crash_loop(run, cluster)
     if refusal := error or _check_target(run, cluster, is_forced=bool(trust)):
@@ -142,7 +145,7 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
         "floor": floor if trust or has_complete_leader(cluster.members) else max(floor, committed_height(*cluster)),
         "behind": has_other_leader and lag > max_lag(block_time_of(run.find_sequencer_profile())),
         "heights_at_risk": _describe_risk(cluster, sequencer, floor) if trust else None,
-        "is_planned": not trust and _is_producing(run, cluster),
+        "is_planned": is_planned,
     }
 
 
@@ -174,17 +177,26 @@ def _describe_stranded(cluster: _Cluster, sequencer: str) -> str:
     )
 
 
+def _find_abandoned(cluster: _Cluster) -> list[str]:
+    return [name for name, status in cluster.members.items() if status.get("is_head_rejected")]
+
+
+def _describe_abandoned(cluster: _Cluster) -> str:
+    names = _find_abandoned(cluster)
+    if not names:
+        return ""
+    return (
+        f"The execution client of {names[0]} has an abandoned block, so its node could not confirm the last block. "
+        f"Run {typed_command('restart', evnode_restart=names[0])} first. If that cannot remove the block, rebuild "
+        f"{names[0]}, or take it out of the inventory. See docs/migrate/evm.md#abandoned-block."
+    )
+
+
 def _describe_crash_loop(run: Run, cluster: _Cluster) -> str:
-    crashing = _find_crashing(cluster.members)
+    """An abandoned block must not prolong an outage, so the handover removes it."""
+    crashing = [name for name in _find_crashing(cluster.members) if name not in _find_abandoned(cluster)]
     if not crashing:
         return ""
-    if rejecting := [name for name in crashing if cluster.members[name].get("is_head_rejected")]:
-        name = rejecting[0]
-        return (
-            f"The execution client of {name} has an abandoned block, so its node could not confirm the last block. "
-            f"Run {typed_command('restart', evnode_restart=name)} first. If that cannot remove the block, rebuild "
-            f"{name}, or take it out of the inventory. See docs/migrate/evm.md#abandoned-block."
-        )
     return (
         f"The node on {' and '.join(crashing)} keeps crashing, so it could not confirm the last block. Its journal has "
         f"the cause. If its data is damaged, run {rebuild_command(crashing[0], cluster.members[crashing[0]])} "

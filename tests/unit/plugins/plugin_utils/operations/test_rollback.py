@@ -61,6 +61,10 @@ def test_only_a_planned_rollback_may_abort_for_an_abandoned_block(age_s: int, tr
     for name in NAMES:
         hosts[name].update(rollback_status={"status": status(20, read_at=age_s)}, evnode_rollback_trust=trust)
     assert run_decision("check_rollback", hosts, **chain)["is_planned"] is is_planned
+    for crashes in (0, 3):
+        hosts["node-1"]["rollback_status"]["status"].update(is_head_rejected=True, crashes=crashes)
+        refusal = run_decision("check_rollback", hosts, **chain).get("msg", "")
+        assert ("evnode_restart=node-1" in refusal, bool(refusal)) == (is_planned, is_planned)
 
 
 def test_a_requested_rollback_announces_its_target_and_downtime() -> None:
