@@ -17,9 +17,6 @@ HOST_PORT, CONTAINER_PORT = 443, 8443
 PROXY_PORT = 9311
 """On loopback, it leads through the proxy even if local programs bypass it at the client port."""
 _EXAMPLE_PORT = 9090
-_WEBSOCKET_LINES = (
-    "proxy_http_version 1.1; proxy_set_header Upgrade $http_upgrade; proxy_set_header Connection $http_connection;"
-)
 
 _CERTIFICATE = """
 mkdir --parents /etc/ssl/rpc && cd /etc/ssl/rpc
@@ -46,8 +43,6 @@ def _write_example(host: Host, path: str, port: int = _EXAMPLE_PORT) -> None:
     manual = (CHECKOUT / "docs" / "migrate" / "clients.md").read_text(encoding="utf-8")
     (example,) = re.findall(r"```nginx\n(.*?)```", manual, re.DOTALL)
     example = example.replace(f":{_EXAMPLE_PORT}", f":{port}")
-    if "$http_upgrade" not in example:
-        example = example.replace("proxy_pass", f"{_WEBSOCKET_LINES} proxy_pass")
     machine.execute(host, ["sh", "-ec", f"{_CERTIFICATE}cat >{path}"], stdin=example)
 
 
