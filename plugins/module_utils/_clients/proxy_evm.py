@@ -63,13 +63,16 @@ def is_serving(proxy: Proxy) -> str:
 
 
 def route_to_own_client(proxy: Proxy) -> list[str]:
-    """A filter call waits for this member's client, because no other knows the filter. A WebSocket need not."""
+    """A filter call waits for this member's client, because no other knows the filter.
+
+    A WebSocket waits only while that client may recover: at the leader, it would end with the next leader change.
+    """
     return [
         f"""    acl has_state req.body -m reg '"method"[[:space:]]*:[[:space:]]*"({_HAS_STATE})"'""",
         *(
             f"    use_backend {OWN_CLIENT_BACKEND}-{port} if {{ dst_port {port} }} {condition}"
             for port in proxy.ports
-            for condition in ("has_state", f"{IS_WEBSOCKET} {{ {is_usable(GATE)} }}")
+            for condition in ("has_state", f"{IS_WEBSOCKET} {{ {is_up(_USABLE, proxy.address)} }}")
         ),
     ]
 
@@ -145,10 +148,10 @@ def _watch(backend: str, route: str, proxy: Proxy, addresses: list[str], options
 
 
 def _connect_to_others(backend: str, proxy: Proxy, ports: dict[str, int]) -> list[str]:
-    """Three failures take up to 2.1 s, and a member that is cut off has 3 s to stop taking requests."""
+    """Two failures take up to 1.2 s, and a member that is cut off has 3 s to stop taking requests."""
     return [
         f"backend {backend}",
-        "    default-server check inter 400ms rise 1 fall 3",
+        f"    default-server check inter {RETRY_MS}ms rise 1 fall 2",
         *(
             f"    server {address} {join_address(address, ports[name])} source {bracket_host(proxy.address)}:0"
             for name, address in proxy.members.items()

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import itertools
 import json
 from concurrent.futures import ThreadPoolExecutor
 
@@ -29,6 +30,8 @@ def call(*methods):
 def start(make_world, leader, **options):
     world = make_world(**options)
     world.elect(leader)
+    for backend, host in itertools.product(("watch-ports", "client-ports"), (world.b, world.c)):
+        world.a.wait_until(backend, host, "UP")
     if world.a.proxy.is_peered:
         world.a.wait_until("last-leader", world.hosts[leader], "UP")
     if leader == "a" or world.has_local_filters:
@@ -153,10 +156,11 @@ def test_a_filter_call_waits_for_a_client_that_is_not_current(make_world, monkey
     world.a.wait_until("client-usable", world.a, "UP")
     with ThreadPoolExecutor() as pool:
         held = pool.submit(post, world.connect(), call("eth_getFilterChanges"))
+        opening = pool.submit(open_websocket, world.connect())
         wait_until_held(world.a)
         assert not world.received
         head.is_unconfirmed = False
-        assert held.result() == 202
+        assert (held.result(), ask_name(opening.result())) == (202, "a")
     assert world.receivers() == ["a"]
 
 
@@ -181,6 +185,8 @@ def test_only_requests_to_a_former_leaders_frozen_client_are_ended(make_world, m
         requests = {}
         for name in "bc":
             world.elect(name)
+            last_hop = world.a if world.a.proxy.is_peered else world.hosts[name]
+            last_hop.wait_until("client-alive", world.hosts[name], "UP")
             requests[name] = pool.submit(post, connect_like_nginx(world), b"slow")
             wait_for("the request", lambda name=name: None if name in world.receivers() else "missing", timeout=20)
         world.heads["c"].is_frozen = True
