@@ -53,6 +53,8 @@ def usage(memory_step, files_step, restart_every=100):
         ({"gaps": [Gap(101, "a head was missed")], "client_restarts": [120]}, None),
         ({"gaps": [Gap(101, "a head was missed")], "client_restarts": [300]}, "a head was missed"),
         ({"events": [CUT], "gaps": [Gap(185, "a head was missed")]}, None),
+        ({"events": [CUT], "gaps": [Gap(250, "the subscription ended"), Gap(251, "a head was missed")]}, None),
+        ({"events": [CUT], "gaps": [Gap(at, "the subscription ended") for at in (250, 300)]}, "ended 1 times"),
         ({"events": [CUT], "gaps": [Gap(250, "a log was missed")]}, "a log was missed"),
         ({"requests": [Request(100, 28, "status 502", is_lost=False)]}, None),
         ({"requests": [Request(100, 60, "status 504", is_lost=False)]}, "no response"),
