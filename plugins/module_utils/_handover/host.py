@@ -29,7 +29,7 @@ from .._system.errors import HaError
 from .._system.nftables import open_intake
 from .._system.process import run as _run
 from .._system.trusted_path import parent
-from .._system.wait import boot_clock
+from .._system.wait import boot_clock, wait_until
 from . import election, record
 from .client_ahead import ClientAhead
 from .node import NodeUnit, end_holders, free_the_ports
@@ -355,8 +355,7 @@ class Machine:
             if settings.to == CLUSTER and settings.leads:
                 return Reached(n, digest, self._client_block(n))
             if settings.trust and not settings.leads:
-                if settings.execution_rpc and self._height() == n:
-                    self._abandoned_head = self.client_ahead.find_head(n)
+                self._abandoned_head = self.client_ahead.find_head(n)
                 record.write(settings, record.PROMISED, n)
                 return Reached(n, "")
             self.unit.remember_start()
@@ -554,7 +553,7 @@ class Machine:
                 # yet.
                 self._catch_up(n + 1)
             systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
-        if self._abandoned_head:
+        if self._abandoned_head and self._is_last_block(n):
             systemd.stop(settings.service, timeout=settings.stop_limit, run=self.run)
             # Otherwise the client has replaced it by now, with a block of the single sequencer.
             if self.client_ahead.find_head(n) == self._abandoned_head:
@@ -566,6 +565,13 @@ class Machine:
             except HaError as exc:
                 sys.stderr.write(f"{exc.message}\n")
             time.sleep(POLL_INTERVAL_S * 10)
+
+    def _is_last_block(self, n: int) -> bool:
+        """Return whether the node has no block above ``n``. A forced rollback has not waited for it to start."""
+        waited = wait_until(
+            self._height, lambda height: height is not None, timeout=self.settings.health, interval=POLL_INTERVAL_S * 5
+        )
+        return waited.last is not None and waited.last <= n
 
     def _switch(self) -> None:
         """Switch the mode link to the new mode. A member of a new cluster stores the cluster's number first."""

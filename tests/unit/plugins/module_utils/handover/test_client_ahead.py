@@ -120,6 +120,17 @@ def test_a_full_node_is_unwound_after_the_commit_unless_it_has_moved_on(agree, c
     assert (client.unwound, env.node.runs_as) == (unwound, "follower")
 
 
+@pytest.mark.parametrize(("stored", "unwound"), [(N, [""]), (N + 1, [])], ids=["abandoned", "committed"])
+def test_a_forced_rollback_waits_for_the_height_of_a_full_node_that_is_starting(
+    agree, client, monkeypatch, stored, unwound
+):
+    heights = iter([None, None])
+    monkeypatch.setattr(host.Machine, "_height", lambda _machine: next(heights, stored))
+    monkeypatch.setattr(host.Machine, "head", lambda _machine: N)
+    assert agree("node-2", trust=True).host.start(N, "h20") == Started()
+    assert client.unwound == unwound
+
+
 def test_an_aborted_cutover_unwinds_the_sequencers_client_before_it_resumes(tmp_path, client):
     env = Scene(tmp_path, execution_rpc="http://127.0.0.1:8545", reth_unit="reth")
     n, digest = env.freeze()
