@@ -26,6 +26,7 @@ HOME = f"/var/lib/{USER}"
 ETH_PORT, WS_PORT, ENGINE_PORT = 8545, 8546, 8551
 PROXY_PORTS = (8645, 8651)
 FEE_RECIPIENT = "0x00000000000000000000000000000000000fee01"
+_RPC_TIMEOUT_S = 20.0  # eth_getLogs can take seconds on a busy machine
 _NO_HASH = f"0x{0:064x}"
 BINARY = f"/usr/local/bin/{UNIT}"
 _SECRET = "/etc/ethereum/jwt.hex"
@@ -111,7 +112,7 @@ def flags(genesis_hash: str, address: str) -> str:
 def call_rpc(host: Host, method: str, *params: Any, at: tuple[str, int] = ("127.0.0.1", ETH_PORT)) -> Any:
     """Call the JSON-RPC of a host's client, or of the client `at` from that host. Raise RpcError on failure."""
     body = {"jsonrpc": "2.0", "id": 1, "method": method, "params": list(params)}
-    client = Node(host, at[1], address=at[0])
+    client = Node(host, at[1], address=at[0], timeout=_RPC_TIMEOUT_S)
     try:
         response = client.call("/", body)
     finally:
