@@ -44,7 +44,8 @@ TESTS_BY_FILE: dict[str, list[str]] = {
         f"{_HANDOVER}/{name}.py": [f"{_UNIT}/module_utils/handover/test_{test}.py" for test in tests.split()]
         for name, tests in {
             "after": "after receipt",
-            "host": "host first_leader after old_nodes runtime",
+            "client_ahead": "client_ahead",
+            "host": "host first_leader after old_nodes runtime client_ahead",
             "node": "node host after old_nodes",
             "election": "election host",
             "launch": "launch",
