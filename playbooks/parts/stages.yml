@@ -207,36 +207,6 @@
           ansible.builtin.include_tasks:
             file: ../tasks/failed.yml
 
-- name: Replace a lost member without downtime
-  hosts: evnode_members
-  strategy: ansible.builtin.linear
-  gather_facts: false
-  become: true
-  tags: [cutover]
-  tasks:
-    - name: "Skip: no member is being replaced"
-      ansible.builtin.meta: end_play
-      when: discovery_chain.state != 'replace'
-    - name: Configure and join the new member
-      block:
-        - name: Update the new member's configuration
-          ansible.builtin.include_tasks:
-            file: ../tasks/config.yml
-          when: "'raft' not in (node_config_written | default({})).modes | default([])"
-        - name: Join the new member to the cluster
-          ansible.builtin.import_tasks:
-            file: ../tasks/stage.yml
-          vars:
-            stage_role: raft_bootstrap
-            stage_tasks: replace
-            stage_left: The new host has not joined the cluster yet. Fix the error above and run the same command again.
-        - name: Keep the run lock for the next stage
-          ansible.builtin.meta: end_host
-      always:
-        - name: Clean up after a failure
-          ansible.builtin.include_tasks:
-            file: ../tasks/failed.yml
-
 - name: Start stopped members
   hosts: evnode_members
   strategy: ansible.builtin.linear
@@ -286,6 +256,37 @@
         file: ../tasks/stage.yml
       vars:
         stage_role: clients
+
+# After the stage clients, because the new member can be elected as soon as it has joined.
+- name: Replace a lost member without downtime
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  tags: [cutover]
+  tasks:
+    - name: "Skip: no member is being replaced"
+      ansible.builtin.meta: end_play
+      when: discovery_chain.state != 'replace'
+    - name: Configure and join the new member
+      block:
+        - name: Update the new member's configuration
+          ansible.builtin.include_tasks:
+            file: ../tasks/config.yml
+          when: "'raft' not in (node_config_written | default({})).modes | default([])"
+        - name: Join the new member to the cluster
+          ansible.builtin.import_tasks:
+            file: ../tasks/stage.yml
+          vars:
+            stage_role: raft_bootstrap
+            stage_tasks: replace
+            stage_left: The new host has not joined the cluster yet. Fix the error above and run the same command again.
+        - name: Keep the run lock for the next stage
+          ansible.builtin.meta: end_host
+      always:
+        - name: Clean up after a failure
+          ansible.builtin.include_tasks:
+            file: ../tasks/failed.yml
 
 - name: Cut over to the cluster
   hosts: evnode_members

@@ -25,6 +25,7 @@ options:
         the other members. V(inspected) returns what the other states would change. These three change nothing.
       - V(peered) writes or removes the peers of the execution client. On a member, they apply after its next restart.
       - V(leader_served) installs the watch service for C(/leader). It triggers no election until the cluster is final.
+      - V(ports_closed) makes a host without a proxy refuse clients. V(proxy_opened) hands those ports to its proxy.
       - V(proxy_keyed) creates the key with which the proxy reaches the leader's loopback ports. It stays on the host.
       - V(proxy_started) starts or reloads the proxy. V(proxy_tested) fails unless it reaches every running member.
       - V(proxy_switched) hands the client ports to the proxy, or removes a proxy that is no longer wanted.
@@ -37,7 +38,9 @@ options:
       - inspected
       - peered
       - leader_served
+      - ports_closed
       - proxy_keyed
+      - proxy_opened
       - proxy_started
       - proxy_tested
       - proxy_switched

@@ -101,7 +101,7 @@ def create_key(member: Member, *, check: bool) -> list[str]:
     return [*changes, f"write {proxy_key.key_path(member.unit)}"]
 
 
-def _find_changed(texts: t.Mapping[TrustedPath, str]) -> dict[TrustedPath, bytes]:
+def find_changed(texts: t.Mapping[TrustedPath, str]) -> dict[TrustedPath, bytes]:
     return {path: text.encode() for path, text in texts.items() if files.needs_write(path, text.encode(), mode=0o644)}
 
 
@@ -127,7 +127,7 @@ def start(member: Member, spec: ProxySpec, host: ProxyHost, running: t.Sequence[
         unit, proxy, read_haproxy_version(), has_local_filters=spec["has_local_filters"]
     )
     socket_path, service_path = (join(member.unit_dir, name) for name in (proxy_units.socket_unit(unit), service))
-    changed = _find_changed(
+    changed = find_changed(
         {
             proxy_config.server_state_path(unit): proxy_config.render_server_state(proxy),
             client_proxy.config_path(unit): config,
@@ -239,19 +239,17 @@ def enable(member: Member, proxy: Proxy, *, check: bool) -> list[str]:
     unit = member.unit
     if not proxy.listeners or not (check or _is_running(service_unit(PROXY, unit))):
         return []
-    service, timer = service_unit(PROXY_RULES, unit), proxy_units.rules_timer(unit)
+    timer = proxy_units.rules_timer(unit)
     rules, drop_in = proxy_rules.render_rules(unit, proxy), nftables_service.drop_in_path(member.unit_dir)
     texts = {
         # First, so that no rule is ever loaded without it: drains and the watch service depend on it.
         record_path(unit): json.dumps(proxy._asdict()),
-        proxy_rules.rules_path(unit): rules,
-        join(member.unit_dir, service): proxy_units.render_rules_unit(unit),
-        join(member.unit_dir, timer): proxy_units.render_rules_timer(unit),
+        **proxy_units.render_rules_files(member, rules),
     }
     drop_in_text = nftables_service.read_drop_in()
     if drop_in_text and not proxy.is_peered:
         texts[drop_in] = drop_in_text
-    changed, unfit = _find_changed(texts), [drop_in] if os.path.exists(drop_in) and not drop_in_text else []
+    changed, unfit = find_changed(texts), [drop_in] if os.path.exists(drop_in) and not drop_in_text else []
     if not changed and not unfit and _is_running(timer) and are_rules_loaded(unit):
         return []
     if not check:
@@ -262,14 +260,19 @@ def enable(member: Member, proxy: Proxy, *, check: bool) -> list[str]:
             files.write_atomic(path, data, mode=0o644)
         files.remove_files(unfit)
         _load_rules(unit, rules, installed if installed and proxy.routes_members != installed.routes_members else None)
-        systemd.enable(service, timer)
-        systemd.start(timer)
+        keep_rules_loaded(unit)
         _require_intercepted(member, proxy)
     return [
         *(f"write {path}" for path in changed),
         *(f"remove {path}" for path in unfit),
         f"intercept TCP port {', '.join(map(str, proxy.ports))}",
     ]
+
+
+def keep_rules_loaded(unit: str) -> None:
+    timer = proxy_units.rules_timer(unit)
+    systemd.enable(service_unit(PROXY_RULES, unit), timer)
+    systemd.start(timer)
 
 
 def _load_rules(unit: str, rules: str, paused: Proxy | None) -> None:

@@ -27,7 +27,7 @@ from .._types.clients import ClientPort, LocalPrograms, ProxyHost, Relay
 from . import nftables_service
 from .execution_unit import ExecutionUnit
 from .proxy_config import HAS_KEEPALIVE_OPTIONS, exposes_key
-from .proxy_rules import render_rules
+from .proxy_rules import are_ports_closed, render_rules
 from .proxy_units import socket_unit
 
 _OLDEST_HAPROXY = (2, 2)
@@ -43,6 +43,7 @@ def inspect_host(member: Member, client: ExecutionUnit | None, reserved: t.Seque
     return {
         "ports": _list_client_ports(member, client, reserved, intercepted),
         "intercepted": intercepted,
+        "is_closed": are_ports_closed(member.unit),
         "relayed": installed.loopback_ports if installed else [],
         "relay": read_relay(member.unit, port),
         "local": _inspect_local_programs(member, client, installed),
@@ -119,7 +120,7 @@ def _inspect_local_programs(member: Member, client: ExecutionUnit | None, instal
         )
     else:
         is_direct = bool(installed and installed.routes_local)
-    uid = _read_fixed_uid(member.service)
+    uid = read_fixed_uid(member.service)
     if not is_direct or uid is None:
         reason = "its node has no fixed account" if is_direct else "its node calls that client through another program"
         return {"can_route": False, "node_uid": None, "exempt": f"All programs on it, because {reason},"}
@@ -130,7 +131,7 @@ def _port_of(url: str | None) -> int | None:
     return urlsplit(url if "//" in str(url) else f"//{url}").port if url else None
 
 
-def _read_fixed_uid(service: str) -> int | None:
+def read_fixed_uid(service: str) -> int | None:
     state = systemd.show(service, ["User", "DynamicUser"])
     try:
         return None if state.get("DynamicUser") == "yes" else user_entry(state.get("User") or "0").pw_uid

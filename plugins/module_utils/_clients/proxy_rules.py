@@ -12,9 +12,10 @@ from __future__ import annotations
 
 import contextlib
 import ipaddress
+import os
 import typing as t
 
-from .._member.client_proxy import Proxy, proxy_directory, proxy_table
+from .._member.client_proxy import Proxy, proxy_directory, proxy_table, record_path
 from .._system.nftables import HANDSHAKE, address_sets, chain_script, delete_table, load_rules, table_name, table_script
 from .._system.paths import MARK
 from .._system.socket_priority import LIKE_A_CLIENT, LOCAL_SERVICE
@@ -30,6 +31,29 @@ _MAX_PAUSE_S = 15
 
 def rules_path(unit: str) -> TrustedPath:
     return join(proxy_directory(unit), RULES_FILE)
+
+
+def are_ports_closed(unit: str) -> bool:
+    """Return whether the rules are those of ``render_closed_rules``."""
+    return os.path.exists(rules_path(unit)) and not os.path.exists(record_path(unit))
+
+
+def render_closed_rules(unit: str, ports: t.Sequence[int], *, closes_local: bool, node_uid: int | None) -> str:
+    """Refuse all clients. The collection, and a node that calls its execution client, still reach the ports."""
+    table, match = proxy_table(unit), _match_ports(ports)
+    local = f'iif "lo" meta priority 0:{LOCAL_SERVICE}' if closes_local else 'iif "lo"'
+    refuse = [f"{local} accept", f"{match} tcp flags & (syn | psh) != 0 reject with tcp reset"]
+    own = [] if node_uid is None else [_mark_own_connections(match, [node_uid])]
+    return (
+        f"{MARK}\n{table_script(table)}"
+        + chain_script(table, "output", own, priority=_AFTER_DNAT)
+        + chain_script(table, "input", refuse, priority=_AFTER_FILTERS)
+    )
+
+
+def _mark_own_connections(ports: str, uids: t.Iterable[int | None]) -> str:
+    accounts = ", ".join(str(int(uid)) for uid in dict.fromkeys(uids) if uid is not None)
+    return f'oif "lo" {ports} meta skuid {{ {accounts} }} meta priority set 0:{LOCAL_SERVICE}'
 
 
 def render_rules(unit: str, proxy: Proxy) -> str:
@@ -51,8 +75,7 @@ def render_rules(unit: str, proxy: Proxy) -> str:
             *(f"{match} tcp flags & (syn | psh) != 0 reject with tcp reset" for _address, _port, match in listeners),
         ],
     }
-    uids = ", ".join(str(int(uid)) for uid in dict.fromkeys((proxy.uid, proxy.node_uid)) if uid is not None)
-    own = f'oif "lo" {ports} meta skuid {{ {uids} }} meta priority set 0:{LOCAL_SERVICE}'
+    own = _mark_own_connections(ports, (proxy.uid, proxy.node_uid))
     # With br_netfilter, as under Docker, the hook runs at the bridge, and the kernel then forgets the socket. When the
     # packet arrives again, br_netfilter skips all chains but one of its own priority that was registered after it.
     again = [

@@ -7,9 +7,11 @@
 from __future__ import annotations
 
 from .._member.client_proxy import Proxy, config_path, proxy_table, proxy_user
+from .._member.member import Member
 from .._system import unit_writer
 from .._system.paths import MARK
-from .._system.service_names import PROXY, PROXY_RULES, service_name
+from .._system.service_names import PROXY, PROXY_RULES, service_name, service_unit
+from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command, Units
 from .proxy_config import MAX_CONNECTIONS
 from .proxy_rules import rules_path
@@ -82,6 +84,16 @@ def render_proxy_unit(unit: str, haproxy: str) -> str:
         },
         comments=[MARK],
     )
+
+
+def render_rules_files(member: Member, rules: str) -> dict[TrustedPath, str]:
+    """Return the file with these rules, and the units that keep them loaded."""
+    unit = member.unit
+    return {
+        rules_path(unit): rules,
+        join(member.unit_dir, service_unit(PROXY_RULES, unit)): render_rules_unit(unit),
+        join(member.unit_dir, rules_timer(unit)): render_rules_timer(unit),
+    }
 
 
 def render_rules_unit(unit: str) -> str:

@@ -15,12 +15,15 @@ from .._member.member import Member
 from .._services import member_services
 from .._system.errors import HaError
 from .._types.clients import ClientHost, PeerSpec, ProxyHost, ProxySpec
-from . import key_replacement, peering, proxy, proxy_host
+from . import closed_ports, key_replacement, peering, proxy, proxy_host, proxy_rules
 from .execution_unit import read_execution_unit
 
 
 class Request(t.NamedTuple):
-    """The options of the module. A spec is None if that part has to be absent. ``host``: this host's reading."""
+    """The options of the module. A spec is None if that part has to be absent. ``host``: this host's reading.
+
+    ``can_route_local``: whether the rules can tell the node from other programs, also before its client is installed.
+    """
 
     member: Member
     check: bool
@@ -33,6 +36,7 @@ class Request(t.NamedTuple):
     proxy: ProxySpec | None
     host: ProxyHost | None
     peers: PeerSpec | None
+    can_route_local: bool = False
 
 
 def read_host(request: Request) -> dict[str, t.Any]:
@@ -85,6 +89,22 @@ def replace_proxy_key(request: Request) -> dict[str, t.Any]:
     return {"changes": key_replacement.activate(member, described, request.running, check=request.check)}
 
 
+def close_ports(request: Request) -> dict[str, t.Any]:
+    member, check, spec = request.member, request.check, request.proxy
+    if not spec:
+        return {"changes": closed_ports.open_ports(member, check=check)}
+    changes = closed_ports.close_ports(member, spec["ports"], closes_local=request.can_route_local, check=check)
+    return {"changes": changes}
+
+
+def open_proxy(request: Request) -> dict[str, t.Any]:
+    """No client can be cut off here, and the other members' proxies have to reach this host for their test."""
+    if not proxy_rules.are_ports_closed(request.member.unit):
+        return {"changes": []}
+    started = start_proxy(request._replace(running=[]))
+    return {"changes": [*started["changes"], *switch_proxy(request)["changes"]]}
+
+
 def start_proxy(request: Request) -> dict[str, t.Any]:
     spec, host = request.proxy, request.host
     if not spec or not host:
@@ -119,7 +139,9 @@ STATES: dict[str, t.Callable[[Request], dict[str, t.Any]]] = {
     "inspected": list_pending,
     "peered": set_peers,
     "leader_served": serve_leader,
+    "ports_closed": close_ports,
     "proxy_keyed": create_proxy_key,
+    "proxy_opened": open_proxy,
     "proxy_started": start_proxy,
     "proxy_tested": test_proxy,
     "proxy_switched": switch_proxy,

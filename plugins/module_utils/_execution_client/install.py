@@ -57,6 +57,7 @@ _ALLOWED = "IPAddressAllow="
 # geth needs minutes to initialize the state of a large genesis.
 _INIT_TIMEOUT_S = 600
 _STAGING_DIR = ".evnode-new"
+_RECORD = "client.json"
 # Flags that geth already needs when it creates its database.
 _STATE_FLAGS = ("datadir.ancient", "db.engine", "state.scheme")
 # Exit code of userdel(8) and groupdel(8).
@@ -87,7 +88,7 @@ class Target(t.NamedTuple):
 
     @property
     def record_path(self) -> TrustedPath:
-        return join(self.state, "client.json")
+        return join(self.state, _RECORD)
 
     @property
     def environment_path(self) -> TrustedPath:
@@ -119,9 +120,18 @@ def record_of(target: Target) -> Record | None:
 
     If the operator has since replaced the unit, the client belongs to the operator.
     """
-    content = read_bytes(target.record_path)
+    return _read_record(target.state, target.unit_dir)
+
+
+def find_installed_service(state: TrustedPath, unit_dir: TrustedPath) -> str | None:
+    record = _read_record(state, unit_dir)
+    return f"{record.unit}.service" if record else None
+
+
+def _read_record(state: TrustedPath, unit_dir: TrustedPath) -> Record | None:
+    content = read_bytes(join(state, _RECORD))
     record = Record(**parse_json(content)) if content else None
-    unit = target.unit_path(record.unit) if record else None
+    unit = join(unit_dir, f"{record.unit}.service") if record else None
     return None if unit and os.path.lexists(unit) and not paths.is_managed_unit(unit) else record
 
 

@@ -173,6 +173,7 @@ def run_as_follower(member: Member, check: bool) -> StateResult:
 
 def seal_membership(member: Member, check: bool) -> StateResult:
     """Write the cluster's membership into the Raft log, and open the Raft port that an earlier cluster has closed."""
+    from .._clients.closed_ports import open_ports
     from .._member.seal import seal
     from .da_start import record_start_height
     from .store_link import LinkResult, link_store
@@ -181,6 +182,8 @@ def seal_membership(member: Member, check: bool) -> StateResult:
     if not check:
         record_start_height(member)
     changes = [f"write the Raft membership to {member.raft_dir}"] if changed else []
+    # Only if the run has skipped the stage clients. A leader with closed ports would refuse every client.
+    changes += open_ports(member, check=check)
     # A member that is being rebuilt already has the Raft firewall of this cluster.
     if _mode.cluster_number(member.unit, state_dir=member.state_dir) != member.cluster["number"]:
         changes += open_raft_port(member, check).changes
@@ -503,6 +506,7 @@ def remove_joiner(member: Member, check: bool) -> StateResult:
     """Stop and disable the node, and remove what the collection has installed."""
 
     from .._clients import peering, proxy
+    from .._execution_client.install import find_installed_service
     from .._services import member_services
     from .store_link import unlink_store
 
@@ -511,6 +515,12 @@ def remove_joiner(member: Member, check: bool) -> StateResult:
         changes.append(f"stop {member.service}")
         if not check:
             systemd.disable(member.service)
+    # Without the proxy, it would accept transactions until it is removed.
+    client = find_installed_service(member.state, member.unit_dir)
+    if client and systemd.active_state(client) not in systemd.STOPPED_STATES:
+        changes.append(f"stop {client}")
+        if not check:
+            systemd.disable(client)
     changes += proxy.remove(member, check=check)
     changes += peering.remove(member, check=check)
     changes += member_services.remove(member, check=check)

@@ -61,11 +61,13 @@ class ProxyHost(t.TypedDict):
     """``ports`` is None if the process that serves clients is not running. ``intercepted``: by the installed proxy.
 
     ``relayed``: the loopback ports among those. ``problem``: why the proxy cannot run on this host.
+    ``is_closed``: whether it refuses clients, because it is new and has no proxy yet.
     ``missing_nftables_line``: what the operator's rules need, so that a reload keeps those of the proxy.
     """
 
     ports: t.Sequence[ClientPort] | None
     intercepted: t.Sequence[int]
+    is_closed: bool
     relayed: t.Sequence[int]
     relay: Relay
     local: LocalPrograms

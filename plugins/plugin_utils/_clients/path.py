@@ -55,7 +55,20 @@ def build_request(run: Run) -> dict[str, t.Any]:
         "proxy": proxy.spec,
         "host": read_hosts(run).get(run.host, {}).get("proxy"),
         "peers": peers,
+        "can_route_local": _can_route_local(run),
     }
+
+
+def _can_route_local(run: Run) -> bool:
+    """A host on which nothing serves clients yet will be set up like the sequencer's."""
+    hosts = {name: host["proxy"] for name, host in read_hosts(run).items() if "proxy" in host}
+    own = hosts.get(run.host)
+    model = own if own and own["ports"] is not None else hosts.get(run.sequencer)
+    return bool(model and model["local"]["can_route"])
+
+
+def _list_closed(run: Run) -> list[str]:
+    return [name for name, host in read_hosts(run).items() if "proxy" in host and host["proxy"]["is_closed"]]
 
 
 def _peer_ports(run: Run) -> dict[str, int]:
@@ -85,10 +98,11 @@ def check_client_path(run: Run, future_clients: Collection[str]) -> Iterator[Fin
     yield from proxy.findings
     yield from check_peers(run, future_clients)
     client_ports = proxy.spec["ports"] if proxy.spec else []
+    listening = set(proxy.running) - set(_list_closed(run))
     for name, probes in run.results.parts(Result.CLIENTS_PROBED, "ports").items():
         for probe in probes:
             target, port = probe["peer"], probe["port"]
-            is_listening = target in proxy.running and port in client_ports
+            is_listening = target in listening and port in client_ports
             if probe["state"] == "open" or (probe["state"] == "refused" and not is_listening):
                 continue
             user, severity = (
@@ -123,6 +137,8 @@ def describe_routing(run: Run, future_clients: Collection[str]) -> str:
             f"A proxy on every member sends clients of TCP port {', '.join(map(str, spec['ports']))} to the leader, "
             "and holds their requests while no member can take them. Open connections are reset once."
         )
+        if run.chain["joining"]:
+            sentences.append("A new host refuses clients until it has its proxy.")
         if proxy.relayed:
             relays = ", ".join(map(str, sorted({relay["port"] for relay in spec["relays"].values()})))
             sentences.append(

@@ -15,6 +15,12 @@
     file: read.yml
   when: clients_checked.needs_keys or clients_checked.replaces_keys
 
+- name: Hand the closed ports of a new host to its proxy
+  evnode.sequencer_ha.client_path:
+    state: proxy_opened
+  any_errors_fatal: true
+  when: clients_checked.has_proxy and clients_read.host.proxy.is_closed
+
 - name: Start the proxy
   evnode.sequencer_ha.client_path:
     state: proxy_started

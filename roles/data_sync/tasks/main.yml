@@ -17,6 +17,12 @@
     node_config_modes: [follower]
   when: evnode_joins
 
+- name: Close the new hosts' client ports
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: close.yml
+  when: "'proxy' in evnode_client_parts"
+
 # New clients get their peers before their nodes start. The proxy has to precede a checkpoint of the sequencer.
 - name: Prepare the client path
   ansible.builtin.include_role:

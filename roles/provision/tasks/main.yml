@@ -46,6 +46,12 @@
   register: provision_unit
   when: evnode_joins
 
+- name: Close the execution client's ports
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: close.yml
+  when: evnode_execution_rpc | length > 0 and 'proxy' in evnode_client_parts
+
 - name: Install the execution client
   ansible.builtin.include_tasks:
     file: client.yml

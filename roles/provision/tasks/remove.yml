@@ -76,7 +76,9 @@
       any backups (which can contain the signing key), any execution client that was installed before, and the unit's environment files
       ({{ evnode_node.environment_files | select('in', evnode_node.member_environment_files) | map('regex_replace', '^-', '')
           | join(', ') | default('none', true) }}).
-      Remove them manually if nothing else needs them.
+      Remove them manually if nothing else needs them.{{
+      " Stop the joiners' remaining execution clients, because they accept transactions that reach no block."
+      if evnode_execution_rpc | length > 0 else '' }}
   vars: # a host that failed, or was unreachable, is no longer in the play
     provision_left: "{{ groups['evnode_joiners'] | reject('in', ansible_play_hosts) | list }}"
   run_once: true

@@ -14,6 +14,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import nftables_service, proxy_rules
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import drain
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import socket_priority
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import (
     service_settings,
     split_variable,
@@ -23,6 +24,10 @@ from tests.integration.proxy.world import NODE_UID, PORTS, post
 HAS_BR_NETFILTER = os.path.isdir("/proc/sys/net/bridge")
 BR_NETFILTER = pytest.param(
     True, marks=pytest.mark.skipif(not HAS_BR_NETFILTER, reason="not applicable: br_netfilter is not loaded")
+)
+POST_AS = (
+    "import http.client, os, sys, encodings.idna; os.setuid(int(sys.argv[1]));"
+    "node = http.client.HTTPConnection(sys.argv[2], 9090, 30); node.request('POST', '/', b'x'); node.getresponse()"
 )
 
 
@@ -47,15 +52,32 @@ def test_a_reverse_path_filter_like_that_of_firewalld(make_world, prefix):
     assert world.receivers() == ["c"] * 3
 
 
+@pytest.mark.parametrize("closes_local", [True, False])
+def test_a_new_host_refuses_all_but_its_node_and_the_collection(make_world, prefix, closes_local):
+    world = make_world(prefix, listen="wildcard")
+    world.a.load_rules("flush ruleset")
+    earlier = world.connect()
+    world.a.load_rules(proxy_rules.render_closed_rules("a", PORTS, closes_local=closes_local, node_uid=NODE_UID))
+    with pytest.raises(ConnectionError):
+        post(earlier)
+    local = [lambda: world.a.connect(world.loopback)]
+    for connect in (world.connect, lambda: world.b.connect(world.a.address), *(local if closes_local else ())):
+        with pytest.raises(ConnectionRefusedError):
+            connect()
+    assert closes_local or post(local[0]()) == 202
+    world.received.clear()
+    with world.a.inside():
+        subprocess.run([sys.executable, "-c", POST_AS, str(NODE_UID), world.loopback], check=True)
+        socket_priority.connect(world.loopback, PORTS[0], socket_priority.LOCAL_SERVICE, 30).close()
+    world.a.load_rules()
+    assert post(world.connect()) == 202 and world.receivers() == ["a", "c"]
+
+
 def test_the_node_reaches_its_own_execution_client(make_world, prefix):
     world = make_world(prefix, listen="wildcard")
-    script = (
-        "import http.client, os, sys, encodings.idna; os.setuid(int(sys.argv[1]));"
-        "node = http.client.HTTPConnection(sys.argv[2], 9090, 30); node.request('POST', '/', b'x'); node.getresponse()"
-    )
     with world.a.inside():
         for uid in (NODE_UID, NODE_UID + 1):
-            subprocess.run([sys.executable, "-c", script, str(uid), world.loopback], check=True)
+            subprocess.run([sys.executable, "-c", POST_AS, str(uid), world.loopback], check=True)
     assert world.receivers() == ["a", "c"]
 
 

@@ -10,7 +10,7 @@ from .runs import role
 from .stub_modules import run_with_stubs
 
 HOSTS = {"node-1": {}, "node-2": {}}
-ANSWER = {"host": {"proxy": {"has_haproxy": True, "intercepted": []}}, "changes": []}
+ANSWER = {"host": {"proxy": {"has_haproxy": True, "intercepted": [], "is_closed": False}}, "changes": []}
 SET_UP = ["proxy_keyed", "read", "proxy_started", "proxy_tested", "proxy_switched"]
 
 

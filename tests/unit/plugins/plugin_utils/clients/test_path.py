@@ -50,6 +50,14 @@ def test_other_ports_are_refused(port):
     assert results(with_proxy({"ports": [OPEN]}, evnode_proxy_ports=[8545, port])) == [("proxy-port-refused", "block")]
 
 
+@pytest.mark.parametrize(("is_closed", "expected"), [(True, []), (False, [("client-port-filtered", "block")])])
+def test_preflight_expects_a_prepared_host_to_refuse_connections(is_closed, expected):
+    run = with_proxy({"ports": [OPEN]}, {"ports": [OPEN], "is_closed": is_closed})
+    probe = {"peer": "b", "port": 8545, "state": "refused", "reason": "refused"}
+    run.variable("hostvars")["a"]["clients_probed"] = {"ports": [probe]}
+    assert results(run) == expected
+
+
 def test_a_plan_without_preflight_does_not_deny_the_proxy():
     assert describe_routing(with_proxy(), ()).startswith("Unknown, because preflight")
     assert "Clients must follow the leader" in describe_routing(make_run(evnode_execution_peering=False), ())
