@@ -9,10 +9,6 @@
 - name: Check that a rollback is possible
   ansible.builtin.include_tasks:
     file: check.yml
-- name: Leave the old cluster
-  ansible.builtin.include_tasks:
-    file: main.yml
-# Removed members can no longer win an election. Reachable ones become full nodes anyway, so that they do not look like members.
 - name: Add the removed members to the in-memory inventory
   ansible.builtin.add_host:
     name: "evnode-old-{{ item.key }}"
@@ -28,6 +24,33 @@
   loop: "{{ discovery_chain.taken_out | dict2items }}"
   no_log: true # it may hold a password
   changed_when: false
+# A removed member takes no part in the handover. As the leader, it would lose the transactions of its own clients.
+- name: Transfer leadership away from a removed member
+  evnode.sequencer_ha.member:
+    state: leadership_transferred
+    name: "{{ item.key }}"
+    cluster: "{{ rollback_cluster | combine({'members': [rollback_removed]}, list_merge='append') }}"
+    successor: "{{ evnode_sequencer_host }}"
+    intake_ports: "{{ evnode_intake_ports }}"
+    timeout: "{{ evnode_block_timeout }}"
+  vars:
+    rollback_removed:
+      name: "{{ item.key }}"
+      node_id: "{{ item.key }}"
+      address: "{{ hostvars['evnode-old-' ~ item.key].ansible_host }}"
+      raft_address: "{{ item.value }}"
+  delegate_to: "evnode-old-{{ item.key }}"
+  loop: "{{ discovery_chain.taken_out | dict2items }}"
+  run_once: true
+  ignore_unreachable: true
+  failed_when: false # the handover then keeps the other members' clients away from it
+  when: >-
+    ansible_play_hosts | map('extract', hostvars) | selectattr('rollback_status.status.leader', 'defined')
+    | selectattr('rollback_status.status.leader') | list | length == 0
+- name: Leave the old cluster
+  ansible.builtin.include_tasks:
+    file: main.yml
+# Removed members can no longer win an election. Reachable ones become full nodes anyway, so that they do not look like members.
 - name: Turn the removed members into full nodes
   evnode.sequencer_ha.member:
     state: cleaned_up
