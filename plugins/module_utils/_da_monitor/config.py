@@ -60,6 +60,7 @@ class MonitorConfig(t.NamedTuple):
     has_metrics: bool = True
     self_repair: t.Mapping[str, t.Any] | None = None
     """Fields of ``RepairConfig``; None if the member must not repair itself."""
+    pending_limit: int = 0
 
     @property
     def repair(self) -> RepairConfig | None:

@@ -16,7 +16,7 @@ from .._node.execution import ExecutionClient
 from .._node.rpc import NodeClient
 from .._system.daemon import Watchdog, start_logging
 from .._system.errors import HaError
-from . import access, client_repair, position, repair_monitor, service_monitor
+from . import access, client_repair, pause_probe, position, repair_monitor, service_monitor
 from .config import AS_ROOT, MonitorConfig
 from .repair_unit import handle_request
 
@@ -63,6 +63,9 @@ def _list_duties(config: MonitorConfig) -> dict[str, tuple[t.Callable[[], None],
     probe = access.AccessProbe(config.unit, read_settings, config.repair.turns.slot_blocks if config.repair else None)
     if config.has_metrics:
         duties["DA probe"] = probe.poll, access.POLL_INTERVAL_S
+    if node and config.has_metrics and config.pending_limit:
+        pause = pause_probe.PauseProbe(config.unit, node, config.pending_limit, read_settings)
+        duties["DA probe during a pause"] = pause.poll, pause_probe.POLL_INTERVAL_S
     if node and config.repair:
         monitor = repair_monitor.RepairMonitor(config.repair, node, probe, read_settings)
         duties["self-repair check"] = monitor.poll, repair_monitor.POLL_INTERVAL_S

@@ -10,6 +10,8 @@ import typing as t
 
 from .rpc import NodeClient, RpcError
 
+MIN_SUBMIT_TIMEOUT_S = 60.0
+
 
 def included_height(node: NodeClient) -> int:
     """Return the height up to which this node has seen all blocks on the DA layer."""

@@ -12,6 +12,7 @@ import typing as t
 
 from .._da_monitor.config import MonitorConfig, RepairConfig
 from .._member.readiness import list_start_files
+from .._node.pending_limit import limit_of
 from .._system.packed import pack
 from .._system.service_names import DA_MONITOR, service_name
 from . import install, watch_service
@@ -42,7 +43,8 @@ def repairs_itself(member: Member) -> bool:
 
 def build_argument(member: Member) -> str:
     repair = _describe_repair(member)._asdict() if repairs_itself(member) else None
-    config = MonitorConfig(member.unit, member.profile["rpc_address"], bool(member.watch_port), repair)
+    limit = limit_of(member.profile)
+    config = MonitorConfig(member.unit, member.profile["rpc_address"], bool(member.watch_port), repair, limit)
     return json.dumps(config._asdict())
 
 
@@ -50,6 +52,8 @@ def _describe_repair(member: Member) -> RepairConfig:
     """Every account can read the unit. The profile has its secrets masked."""
     known = dict(member.profile)
     profile = {key: known[key] for key in _PROFILE_KEYS if key in known}
+    if limit := limit_of(member.profile):
+        profile["pending_limit"] = limit
     if execution := member.profile.get("execution"):
         profile["execution"] = {"eth_url": execution["eth_url"]}
     return RepairConfig(

@@ -14,8 +14,10 @@ from .._facts.reach import read_p2p_port
 from .._member.client_proxy import read_proxy
 from .._member.mode import link_path
 from .._member.raft_record import state_directory
+from .._node.da_progress import MIN_SUBMIT_TIMEOUT_S
 from .._node.flags import HIDDEN
 from .._node.http_client import HttpError, request
+from .._node.pending_limit import limit_of
 from .._system import systemd
 from .._system.accounts import create_account
 from .._system.errors import HaError
@@ -77,6 +79,13 @@ def build_spec(member: Member, *, user: str | None = None) -> install.ServiceSpe
     }
     if client and not config["execution_rpc"]:
         config["has_execution_client"] = True
+    if limit := limit_of(node):
+        resume_s = max(node.get("longest_interval_s", 0), member.block_time_s)
+        config["pending_limit"] = {
+            "blocks": limit,
+            "submit_timeout_s": node.get("submit_timeout_s", MIN_SUBMIT_TIMEOUT_S),
+            "resume_s": resume_s,
+        }
     if not _is_sequencer_host(member):
         config["is_sequencer_host"] = False
     if (proxy := read_proxy(member.unit)) and proxy.watch_port != member.watch_port:

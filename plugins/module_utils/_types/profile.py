@@ -122,6 +122,8 @@ class MemberProfile(Profile, total=False):
     """The sequencer's profile, with the addresses and settings of one member."""
 
     has_forced_inclusion: bool
+    pending_limit: int
+    submit_timeout_s: float | None
 
 
 class EmptyProfile(t.TypedDict):

@@ -39,6 +39,8 @@ class WatchConfig(t.NamedTuple):
     p2p_port: int | None = None
     has_execution_client: bool = False
     """Set if the chain has one although ``execution_rpc`` is None, because its URL has credentials."""
+    pending_limit: t.Mapping[str, t.Any] | None = None
+    """Fields of ``paused_leader.PendingLimit``; None if the node has no such limit."""
 
     @property
     def unit(self) -> str:

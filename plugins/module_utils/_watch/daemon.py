@@ -28,6 +28,7 @@ from .arming import ArmedDuty
 from .config import WatchConfig
 from .http_server import HttpServer
 from .leader import TERM_POLL_INTERVAL_S, TermLog, has_early_clients
+from .paused_leader import PausedLeader
 
 _RPC_TIMEOUT_S = 1.0
 _RECORD_INTERVAL_S = 10.0
@@ -65,6 +66,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     tasks: list[t.Awaitable[None]] = []
     clients, reach = client_probe.ClientProbe(config.unit), reach_probe.ReachProbe(config)
     admission, head = Admission(), None
+    pause = PausedLeader(config, NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S))
     if config.port and (config.execution_rpc or config.has_execution_client):
         head = client_head.ClientHead(config)
         tasks.append(poll_forever("execution client check", head.poll, client_head.POLL_INTERVAL_S))
@@ -81,6 +83,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             reach=reach,
             admission=admission,
             head=head,
+            is_paused=pause.is_settled,
         ).start()
         tasks.append(server.serve_forever())
     tasks.append(poll_forever("orphaned block check", _log_new_errors(history.update), _RECORD_INTERVAL_S))
@@ -98,6 +101,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             is_lazy=config.is_lazy,
             has_early_clients=partial(has_early_clients, config),
             admission=admission,
+            check_pause=pause.check,
         )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
         monitor = ArmedDuty(config, create_monitor, from_first_block=True)

@@ -33,6 +33,7 @@ from .client_probe import DRAINED_ROUTE, ClientProbe
 from .config import WatchConfig
 from .leader import LeaderRoute
 from .metrics import render_metrics
+from .paused_leader import DA_ROUTE, render_da_route
 from .reach_probe import ReachProbe
 
 _REQUEST_TIMEOUT_S = 5.0
@@ -60,13 +61,15 @@ class HttpServer:
         reach: ReachProbe | None = None,
         admission: Admission | None = None,
         head: ClientHead | None = None,
+        is_paused: t.Callable[[], bool] = lambda: False,
     ) -> None:
         self._errors, self._clients = errors or DutyErrors(), clients or ClientProbe(config.unit)
-        self._config, self._leader, self._head = config, LeaderRoute(config, admission), head
+        self._config, self._leader, self._head = config, LeaderRoute(config, admission, is_paused), head
         self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
             "/leader": self._render_leader,
             IN_SYNC_ROUTE: lambda: _render_in_sync(config),
             DRAINED_ROUTE: lambda: (200, "drained\n") if is_drained(config.unit) else (503, "not drained\n"),
+            DA_ROUTE: lambda: render_da_route(config.unit),
             "/metrics": lambda: (200, render_metrics(config, record.history if record else None, self._clients, reach)),
         }
         self._max_connections = min(_MAX_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2)

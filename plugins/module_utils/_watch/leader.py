@@ -82,8 +82,11 @@ class LeaderRoute:
     SLOW_RPC_GRACE_S, while Raft shows that it still leads.
     """
 
-    def __init__(self, config: WatchConfig, admission: Admission | None = None) -> None:
-        self._config, self._admission = config, admission or Admission()
+    def __init__(
+        self, config: WatchConfig, admission: Admission | None = None, is_paused: t.Callable[[], bool] = lambda: False
+    ) -> None:
+        """``is_paused``: whether this leader waits for the DA layer at its pending limit, and will stay."""
+        self._config, self._admission, self._is_paused = config, admission or Admission(), is_paused
         self._term: int | None = None
         self._seen_at_ns, self._is_ready = 0, False
         self._confirmed: _Confirmation | None = None
@@ -136,7 +139,7 @@ class LeaderRoute:
         return bool(self._config.raft_logs) and os.path.isdir(guard_directory(self._config.unit))
 
     def _is_ready_without_block(self, term: int) -> bool:
-        if self._config.waits_for_block:
+        if self._config.waits_for_block and not self._is_paused():
             # Peered execution clients lose no transaction, and keep serving reads while no leader can produce.
             proxy = read_proxy(self._config.unit)
             if not proxy or not proxy.is_peered:

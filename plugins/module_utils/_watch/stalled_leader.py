@@ -25,6 +25,7 @@ from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
 from .admission import Admission
+from .paused_leader import Pause
 
 POLL_INTERVAL_S = 0.5
 _GRACE_S = 6.0
@@ -68,8 +69,9 @@ class StalledLeaderMonitor:
         is_lazy: bool = False,
         has_early_clients: t.Callable[[], bool] = lambda: False,
         admission: Admission | None = None,
+        check_pause: t.Callable[[int], Pause | None] = lambda _height: None,
     ) -> None:
-        self._admission = admission or Admission(clock)
+        self._admission, self._check_pause = admission or Admission(clock), check_pause
         self._is_lazy, self._has_early_clients = is_lazy, has_early_clients
         self._successors = successors or Successors(cluster.others, clock=clock)
         self._cluster, self._node, self._execution, self._clock = cluster, node, execution, clock
@@ -100,6 +102,11 @@ class StalledLeaderMonitor:
             self._healthy_at = now
             return
         cause = self._find_cause()
+        if not cause and (pause := self._check_pause(height)):
+            if pause.successors:
+                self._transfer_leadership(now, now - self._grown_at, 0.0, pause.cause, pause.successors)
+            self._elected_at = self._healthy_at = now  # a stall can only begin after the pause
+            return
         # If every member is slow, an election only adds delay. So a leader gets longer than the last blocks took.
         timeout_s = max(2 * self._cluster.block_time_s + _KNOWN_CAUSE_GRACE_S, 2 * self._slowest_s)
         if cause:
@@ -118,7 +125,7 @@ class StalledLeaderMonitor:
             if is_due and self._has_early_clients():
                 timeout_s += _PEER_WAIT_S
         if is_due and stalled_s >= timeout_s:
-            self._transfer_leadership(now, stalled_s, timeout_s, cause)
+            self._transfer_leadership(now, stalled_s, timeout_s, cause, self._cluster.others)
 
     def _check_peer_height(self, now: float, height: int) -> None:
         """Count it as progress if the peers' height has grown since the last poll without a new block."""
@@ -136,11 +143,13 @@ class StalledLeaderMonitor:
         self._longest_s = max(interval_s, _SLOW_BLOCK_DECAY * self._longest_s)
         self._heights, self._grown_at = heights, now
 
-    def _transfer_leadership(self, now: float, stalled_s: float, timeout_s: float, cause: str | None) -> None:
+    def _transfer_leadership(
+        self, now: float, stalled_s: float, timeout_s: float, cause: str | None, candidates: t.Sequence[str]
+    ) -> None:
         """Ask another member to start an election, unless this host is backing off."""
         if self._heights != self._triggered_heights:
             self._backoff_s = 0.0
-        successor = self._choose_successor() if now - self._triggered_at >= self._backoff_s else None
+        successor = self._choose_successor(candidates) if now - self._triggered_at >= self._backoff_s else None
         if not successor or not self._admission.try_transfer(timeout_s):
             return
         self._backoff_s = min(max(2 * self._backoff_s, _MIN_BACKOFF_S), _MAX_BACKOFF_S)
@@ -184,10 +193,10 @@ class StalledLeaderMonitor:
                 return f"its execution client is at height {client_height} of {max(height, chain_height)}"
         return None
 
-    def _choose_successor(self) -> str | None:
+    def _choose_successor(self, candidates: t.Sequence[str]) -> str | None:
         """Return the best of the members that respond."""
         indexes = {}
-        for address in self._cluster.others:
+        for address in candidates:
             with contextlib.suppress(HaError):
                 indexes[address] = query_member(address).last_index
         return self._successors.choose(indexes, self._heights[0])

@@ -10,13 +10,14 @@ import contextlib
 import typing as t
 from collections.abc import Iterator, Mapping
 
-from ...module_utils._node import flags
+from ...module_utils._node import flags, pending_limit
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import as_sentence
 from .._run.registered import Result
 from .._run.run import Run
 from . import effective, sources
+from .da_batching import submit_timeout_s
 from .desired import Applied, desired
 from .pruning import check_planned_retention, check_retention
 from .snapshot import Snapshot, as_texts
@@ -33,6 +34,8 @@ class FollowedSettings(t.TypedDict, total=False):
     scrape_interval_s: float
     rpc_address: str
     has_forced_inclusion: bool
+    pending_limit: int
+    submit_timeout_s: float | None
 
 
 def followed_settings(snapshot: Snapshot) -> FollowedSettings:
@@ -50,6 +53,8 @@ def followed_settings(snapshot: Snapshot) -> FollowedSettings:
             "scrape_interval_s": scrape,
             "rpc_address": effective.on_loopback(str(settings["rpc.address"].value)),
             "has_forced_inclusion": bool(given.get("da.forced_inclusion_namespace")),
+            "pending_limit": pending_limit.parse_limit(given.get(pending_limit.SETTING)),
+            "submit_timeout_s": submit_timeout_s(given),
         }
     return {}
 

@@ -6,17 +6,17 @@
 
 from __future__ import annotations
 
-import contextlib
 import math
 from collections.abc import Iterator, Mapping
 
 from ...module_utils._node import da_client
 from ...module_utils._node.da_position import MARGIN
+from ...module_utils._node.da_progress import MIN_SUBMIT_TIMEOUT_S
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.da import DaProgress, DaReading, DaStatus
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
-from .._config.effective import SettingError, seconds
+from .._config.da_batching import submit_timeout_s
 from .._config.pruning import prunes_blocks
 from .._config.timings import block_time_in
 from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
@@ -27,13 +27,12 @@ from .._run.run import Run
 from .._run.running_nodes import settings_of
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
-MIN_SUBMIT_TIMEOUT_S = 60.0
 # For a node that lacks the blocks whose times would give the lag. On a fast chain, as many seconds of blocks.
 _MAX_LAG_BLOCKS = 600
 _NORMAL_LAG_S = 15.0
 _SELF_REPAIR_S = 600.0
 """Self-repair begins after a minute, and may have to wait for its turn. A longer freeze needs the operator."""
-_APPLY = f"in this member's evnode_config_overrides, then run {typed_command('restart')} to apply it"
+APPLY_SETTING = f"in this member's evnode_config_overrides, then run {typed_command('restart')} to apply it"
 
 DA_NOT_PUBLISHING = declare_rule(
     "da-not-publishing",
@@ -65,17 +64,6 @@ DA_UNREAD = declare_rule(
     message="The node's DA heights could not be read: {found}",
     remedy=f"run {typed_command('status')} again. If the error persists, check the node's journal",
 )
-
-
-def submit_timeout_s(settings: Mapping[str, object]) -> float | None:
-    """Return how long a block may wait for its submission, None if ev-node's settings put no limit on that."""
-    if settings.get("da.batching_strategy") == "size":
-        return None
-    timeout_s = MIN_SUBMIT_TIMEOUT_S
-    for key, factor in (("da.block_time", 10), ("da.batch_max_delay", 3)):
-        with contextlib.suppress(SettingError):
-            timeout_s = max(timeout_s, factor * seconds(settings.get(key), key))
-    return timeout_s
 
 
 def repairs_frozen_heights(run: Run, settings: Mapping[str, object]) -> bool:
@@ -113,9 +101,9 @@ def check_node(
     access = da.get("access")
     if is_producer:
         consequence = stall if is_stalled else "This member is the leader, so blocks are not being published"
-        problem = access_problem(name, access, WARN, consequence=consequence, where=_APPLY, command="restart")
+        problem = access_problem(name, access, WARN, consequence=consequence, where=APPLY_SETTING, command="restart")
     else:
-        problem = access_problem(name, access, WARN, where=_APPLY, command="restart")
+        problem = access_problem(name, access, WARN, where=APPLY_SETTING, command="restart")
     if problem:
         yield problem
         return

@@ -16,16 +16,17 @@ from pathlib import Path
 
 import yaml
 
+from ...module_utils._node.da_progress import MIN_SUBMIT_TIMEOUT_S
 from ...module_utils._system.host_port import host_of, join_address
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
+from .._config.da_batching import submit_timeout_s
 from .._config.dependencies import followed_settings
 from .._config.pruning import prunes_blocks
 from .._config.snapshot import Snapshot
 from .._config.sources import cluster_readings
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
-from .da import MIN_SUBMIT_TIMEOUT_S, submit_timeout_s
 
 _SHIPPED = Path(__file__).resolve().parents[3] / "monitoring"
 _HEADER = "# Written by evnode.sequencer_ha. The next run overwrites this file.\n"

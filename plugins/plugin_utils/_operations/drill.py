@@ -11,11 +11,12 @@ from collections.abc import Mapping
 from itertools import pairwise
 
 from ...module_utils._system.errors import HaError
+from .._config.da_batching import submit_timeout_s
 from .._config.timings import HEARTBEAT, duration_ms, timings
 from .._findings.finding import BLOCK, NOTICE, WARN, format_table
 from .._findings.typed_command import typed_command
 from .._health.clients import client_reasons
-from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings, submit_timeout_s
+from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings
 from .._health.da_access import MANUAL
 from .._health.health import format_reasons
 from .._health.reach import answer_reasons

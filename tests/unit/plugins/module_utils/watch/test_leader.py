@@ -50,6 +50,15 @@ def test_a_cleared_leader_gets_no_clients_before_its_first_block(node, tmp_path)
     assert not accepts()
 
 
+def test_a_new_leader_that_stays_at_its_pending_limit_gets_clients_once_it_is_cleared(node, tmp_path):
+    (tmp_path / "current").symlink_to("raft")
+    config = WatchConfig("", 0, "", "", switch=str(tmp_path / "current"), raft_logs={"a": 1}, waits_for_block=True)
+    accepts = leader.LeaderRoute(config, is_paused=lambda: True).accepts_clients
+    assert not accepts()
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    assert accepts()
+
+
 def test_a_leader_without_a_guard_gets_no_clients_before_its_first_block(node, tmp_path):
     accepts = route(tmp_path, "raft", waits_for_block=True).accepts_clients
     assert not accepts()
