@@ -17,8 +17,8 @@ import typing as t
 from .._handover.settings import busy
 from .._member import mode
 from .._member.da_start import write_start_height
-from .._member.drain import drain_clients, plan_drain
-from .._member.election import elect_successor, is_leader
+from .._member.drain import plan_drain
+from .._member.election import Transfer, is_leader
 from .._member.member import Member
 from .._node.rpc import NodeClient
 from .._system import lock, systemd
@@ -91,16 +91,12 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
         step = f"Transferring leadership to {member.successor}" if member.successor else "Restarting the node"
         logger.warning("%s, because %s (repair %d).", step, request.cause, backoff.attempts)
         if member.successor:
+            transfer = Transfer(member, node, clock)
             drain = plan_drain(member.profile, member.intake_ports, stops_client=False)
-            stack.enter_context(drain_clients(drain, node, clock=clock))
-            spare_blocks = (
-                config.turns.slot_blocks if is_unserved else config.turns.spare_blocks(int(node.state()["height"]))
-            )
-            elect_successor(
-                member,
-                node,
-                clock,
-                max_wait_s=spare_blocks * member.block_time_s,
+            # Clients that get no answer gain nothing from open ports.
+            stack.enter_context(transfer.drain(drain, max_wait_s=0 if is_unserved else _read_spare_s(config, node)))
+            transfer.elect_successor(
+                max_wait_s=SLOT_S if is_unserved else _read_spare_s(config, node),
                 last_check=lambda: _require_turn(config, request, node, clock),
                 # Unlike a run, this unit cannot remove an abandoned block from every execution client.
                 skips_slow_blocks=bool(member.profile.get("execution")),
@@ -119,6 +115,10 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
         write_backoff(member.unit, backoff._replace(transfer_term=max(read_cluster(config).term, view.term + 1)))
     if not synced.ok:
         logger.error("ALERT: %g s after the restart of this member's node, %s.", _SYNC_TIMEOUT_S, synced.last)
+
+
+def _read_spare_s(config: RepairConfig, node: NodeClient) -> float:
+    return config.turns.spare_blocks(int(node.state()["height"])) * config.member.block_time_s
 
 
 def _require_turn(config: RepairConfig, request: Request, node: NodeClient, clock: Clock) -> ClusterView:

@@ -197,6 +197,6 @@ def _wait_for_inclusion(drain: Drain, node: NodeClient, clock: Clock) -> None:
     try:
         # One block may already be in production; the next one has the transactions that were accepted last.
         goal = int(node.state()["height"]) + 2
-        wait_until(lambda: node.state()["height"] >= goal, bool, timeout=drain.timeout_s, interval=0.1, clock=clock)
+        wait_until(lambda: node.state()["height"] >= goal, bool, timeout=drain.timeout_s, interval=0.02, clock=clock)
     except RpcError as exc:
         raise HaError(f"The node was not stopped, because it did not respond during the drain: {exc.message}") from exc

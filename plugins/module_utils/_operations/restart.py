@@ -12,9 +12,9 @@ from .._facts import node_error, unrecoverable
 from .._member import binary_upgrade, fence, pause
 from .._member.client_peers import read_peers
 from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
-from .._member.drain import drain_clients, plan_drain
+from .._member.drain import plan_drain
 from .._member.drain_mark import reopen_ports
-from .._member.election import TransferError, elect_successor
+from .._member.election import Transfer, TransferError, TransferTimes
 from .._member.member import Client
 from .._member.mode import current, restart_reason
 from .._node.quorum import quorum
@@ -50,6 +50,7 @@ class RestartResult(t.NamedTuple):
     leader: bool
     seconds: float
     warnings: t.Sequence[str] = ()
+    transfer: TransferTimes | None = None
 
 
 def _expected_peers(member: Member) -> list[t.Mapping[str, t.Any]]:
@@ -137,6 +138,7 @@ def restart_if_needed(
     peer_indexes: list[int] = []
     active = False
     warnings: list[str] = []
+    transfer = None
     is_leader = bool(role and role.get("is_leader"))
     if is_leader and not member.leader_too:
         # A restart would stop block production. The changes take effect at the next start.
@@ -167,15 +169,12 @@ def restart_if_needed(
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
         if reason and is_leader:
             stops_client = _find_outdated_client(member, run) is not None
-            drain = plan_drain(member.profile, member.intake_ports, stops_client=stops_client)
-            stack.enter_context(drain_clients(drain, node, run, clock))
-            if member.successor:
-                with contextlib.suppress(TransferError):  # the node then chooses its successor as it stops
-                    elect_successor(member, node, clock)
+            transfer = stack.enter_context(step_down(member, node, run, clock, stops_client=stops_client))
         with _with_new_binary(member, upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
             height, seconds = restart(active) if reason else catch_up()
             if upgrade:
                 warnings = guard_check.require_working_guard(member, node, run, clock)
+    times = transfer.measure() if transfer else None
     clock.sleep(seconds_until_recovered(member.unit))  # or the gate would refuse to restart the next member
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader produced no block in time.
@@ -184,7 +183,21 @@ def restart_if_needed(
         wait_for_backlog(member, node, clock)
         journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
     is_leader = bool((_read_raft_role(node) or {}).get("is_leader"))
-    return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), warnings)
+    return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), warnings, times)
+
+
+@contextlib.contextmanager
+def step_down(member: Member, node: NodeClient, run: Runner, clock: Clock, *, stops_client: bool) -> Iterator[Transfer]:
+    """Prepare the stop of a leader: drain it, and have its successor elected if it has one."""
+    transfer = Transfer(member, node, clock)
+    drain = plan_drain(member.profile, member.intake_ports, stops_client=stops_client)
+    with transfer.drain(drain, run, recheck=lambda: wait_for_peers_in_sync(member, clock)):
+        if member.successor:
+            with contextlib.suppress(TransferError):  # the node then chooses its successor as it stops
+                transfer.elect_successor()
+        else:
+            transfer.wait_for_window()
+        yield transfer
 
 
 def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) -> None:

@@ -14,7 +14,6 @@ import typing as t
 
 from .._facts import client_unit, discovery
 from .._member import pause
-from .._member.drain import drain_clients, plan_drain
 from .._member.file_pair import Ownership, ownership_after_write
 from .._node.client_flags import JWT_FLAG, parse_flags
 from .._node.execution import ExecutionClient, ExecutionError
@@ -93,7 +92,7 @@ def rotate(
     journal.append(member.journal, member.run, "settling", {"reason": "new JWT secret", "level_peers": len(indexes)})
     with contextlib.ExitStack() as stack:
         if role and role.get("is_leader"):
-            stack.enter_context(drain_clients(plan_drain(member.profile, member.intake_ports), node, run, clock))
+            stack.enter_context(restart.step_down(member, node, run, clock, stops_client=True))
         restart_with(member, client, outdated, secret, run, clock)
         height, seconds = restart.wait_until_caught_up(member, max(indexes, default=0), node, run, clock)
     journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})

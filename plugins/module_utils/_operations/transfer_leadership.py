@@ -9,8 +9,8 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from .._member.drain import drain_clients, plan_drain
-from .._member.election import TransferError, elect_successor, is_leader
+from .._member.drain import plan_drain
+from .._member.election import Transfer, TransferError, TransferTimes, is_leader
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.process import run as _run
@@ -22,6 +22,13 @@ if t.TYPE_CHECKING:
     from .._system.process import Runner
 
 
+class TransferResult(t.NamedTuple):
+    """``changed`` is False if this member is not the leader."""
+
+    changed: bool
+    times: TransferTimes | None = None
+
+
 def transfer_leadership(
     member: Member,
     *,
@@ -29,25 +36,23 @@ def transfer_leadership(
     run: Runner = _run,
     clock: Clock = SYSTEM_CLOCK,
     client: NodeClient | None = None,
-) -> bool:
-    """Transfer leadership to ``member.successor``, and wait until this member has caught up as a follower.
-
-    Return False if this member is not the leader.
-    """
+) -> TransferResult:
+    """Transfer leadership to ``member.successor``, and wait until this member has caught up as a follower."""
     node = client or NodeClient(member.profile["rpc_address"])
     if not is_leader(node):
-        return False
+        return TransferResult(False)
     if check:
-        return True
+        return TransferResult(True)
+    transfer = Transfer(member, node, clock)
     # Until this node is a follower: it would lose the transactions that it accepts in the meantime.
-    with drain_clients(plan_drain(member.profile, member.intake_ports, stops_client=False), node, run, clock):
-        index = elect_successor(member, node, clock)
+    with transfer.drain(plan_drain(member.profile, member.intake_ports, stops_client=False), run):
+        index = transfer.elect_successor()
         # A node exits when it loses leadership, and may hang. This restart kills it, and skips the restart delay.
         systemd.reset_failed(member.service, run=run)
         systemd.restart(member.service, run=run)
         height, seconds = wait_until_caught_up(member, index + 1, node, run, clock)
     journal.append(member.journal, member.run, "relieved", {"height": height, "seconds": round(seconds, 3)})
-    return True
+    return TransferResult(True, transfer.measure())
 
 
 def require_leading(member: Member, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:

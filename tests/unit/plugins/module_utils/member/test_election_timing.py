@@ -48,7 +48,8 @@ def elect(tmp_path, fake_clock, monkeypatch):
         monkeypatch.setattr(election, "trigger_election", leader.trigger)
         cluster = {"members": [{"name": name, "raft_address": name} for name in ("a", "b")]}
         member = Member({"unit": "ev-node", "block_time_s": 1.0}, cluster, "a", successor="b", state_dir=str(tmp_path))
-        election.elect_successor(member, leader, fake_clock, last_check=lambda: fake_clock.sleep(check_s), **options)
+        transfer = election.Transfer(member, leader, fake_clock)
+        transfer.elect_successor(last_check=lambda: fake_clock.sleep(check_s), **options)
         return leader.elected_at
 
     return call

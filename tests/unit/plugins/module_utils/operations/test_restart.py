@@ -72,6 +72,9 @@ class Node:
             raise result
         return {"height": result}
 
+    def block(self, height):
+        return {"time_ns": height * 10**9}
+
     def raft_node(self):
         return {"is_leader": self.leader, "node_id": "node-2"}
 
@@ -160,7 +163,7 @@ def test_a_leader_that_exits_at_the_transfer_is_restarted_with_its_client(restar
     host.active.add("geth.service")
     monkeypatch.setattr(pause, "is_replaced", lambda pid: "start geth.service" not in host.order)
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
-    monkeypatch.setattr(restart_module, "elect_successor", lambda *_which: host.active.remove(NODE))
+    monkeypatch.setattr(restart_module.Transfer, "elect_successor", lambda *_which: host.active.remove(NODE))
     client = Client("geth", "127.0.0.1:8545")
     restart(Node([10, 11, 12], leader=True), host, client=client, leader_too=True, successor="peer-0:5001")
     # Without the stop, systemd would start the node while its client is down.
@@ -423,15 +426,23 @@ def test_a_member_keeps_its_binary_if_the_others_are_not_in_sync(restart, binari
     assert binaries.installed() == {"evnode": "first"}
 
 
-def test_a_leader_is_stopped_once_what_it_accepted_is_in_a_block(restart):
+def test_a_leader_is_stopped_once_what_it_accepted_is_in_a_block(restart, fake_clock):
     host = outdated_host()
-    node = Node([10, 10, 11, 12, 13, 14], leader=True)
+    node = Node([], leader=True)
+    node.state = lambda: {"height": 10 + int(fake_clock.now)}
     result = restart(node, host, leader_too=True, intake_ports=[9090])
     assert result.changed
     # The timer that reopens the client ports is started before they are closed. They are reopened after the restart.
     assert host.order[:2] == ["systemd-run", "nft"]
     restarted = host.order.index(f"restart {NODE}")
     assert "nft" in host.order[restarted:]
+
+
+def test_a_leader_is_not_drained_if_another_member_has_failed_during_its_wait(restart):
+    host = outdated_host()
+    with pytest.raises(RestartError, match="only 3 of the 4 other members"):
+        restart(Node([10], leader=True), host, indexes=(90, 90, 90, [90, 90, None]), leader_too=True, intake_ports=[1])
+    assert host.order == []
 
 
 @pytest.mark.parametrize("leader", [False, True], ids=["a-follower", "the-leader"])

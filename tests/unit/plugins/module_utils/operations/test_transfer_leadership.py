@@ -48,6 +48,9 @@ class Cluster:
             raise RpcError("refused", "down")
         return {"height": self.height()}
 
+    def block(self, height):
+        return {"time_ns": int((height - 100) * INTERVAL_S * 1e9)}
+
     def raft_node(self):
         if self._is_down():
             raise RpcError("refused", "down")
@@ -75,7 +78,7 @@ class PublishingCluster(Cluster):
         return submitted
 
     def block(self, height):
-        return {"txs": [b"tx"] if height <= self.height(self.busy_until_s) else []}
+        return {"time_ns": 0, "txs": [b"tx"] if height <= self.height(self.busy_until_s) else []}
 
 
 @pytest.fixture
@@ -96,8 +99,13 @@ def transfer(tmp_path, fake_clock, monkeypatch, commands):
         profile.update(timing)
         places = {"intake_ports": ports, "state_dir": str(tmp_path)}
         member = Member(profile, {"members": members}, "node-1", successor="node-3", **places)
-        return cluster, lambda: transfer_leadership.transfer_leadership(
-            member, check=check, run=commands, clock=fake_clock, client=cluster
+        return (
+            cluster,
+            lambda: (
+                transfer_leadership.transfer_leadership(
+                    member, check=check, run=commands, clock=fake_clock, client=cluster
+                ).changed
+            ),
         )
 
     return call
@@ -212,6 +220,14 @@ def test_the_leader_stays_if_the_successor_cannot_be_elected(transfer, change, m
     with pytest.raises(transfer_leadership.TransferError, match=message):
         run()
     assert cluster.ended_at is None
+
+
+def test_a_member_that_has_lost_the_leadership_deposes_no_other_leader(transfer, fake_clock):
+    cluster, run = transfer(ports=[9090])
+    cluster.raft_node = lambda: {"is_leader": fake_clock.now < 2}
+    with pytest.raises(transfer_leadership.TransferError, match="node-1 is no longer the leader"):
+        run()
+    assert cluster.elected == []
 
 
 def test_check_mode_and_followers_change_nothing(transfer):
