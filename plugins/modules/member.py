@@ -263,6 +263,14 @@ repairs:
   returned: if O(state=joined), O(state=client_repaired) or O(state=leadership_transferred) has removed a block
   type: list
   elements: str
+transfer:
+  description:
+    - The cost of a leadership transfer, in seconds. C(downtime_s) is the longest time between two blocks.
+      C(client_wait_s) is the time for which the proxy held the clients if C(is_held), and otherwise the time for which
+      this member refused them. It is 0 if no port was drained.
+    - V(null) if there was no transfer, in lazy mode, or if the blocks could not be read.
+  returned: if O(state=joined) or O(state=leadership_transferred), except in check mode
+  type: dict
 client_unit:
   description: The execution client's unit, without the C(.service) suffix. V(null) if it was not found.
   returned: if O(state=client_found)

@@ -19,7 +19,7 @@ from .._findings.typed_command import typed_command
 from .._health.da import da_readings, is_frozen, node_settings, repair_start_heights
 from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
-from .._plan.downtime import leader_restart_downtime
+from .._plan.downtime import describe_expected_transfer, describe_longest_wait
 from .._run.maintenance import in_maintenance
 from .._run.registered import Result
 from .._run.run import Run
@@ -199,7 +199,9 @@ def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -
     )
     yield from (f"{name}: {reasons[name]}." for name in order)
     if order[-1] in find_leaders(run.results.statuses(Result.RESTART_BEFORE)):
-        yield f"{order[-1]} is the leader, so its restart transfers leadership. {leader_restart_downtime(run)}"
+        yield f"{order[-1]} is the leader, so its restart transfers leadership. {describe_expected_transfer(run)}"
+    if reboots:
+        yield "Each host's address is unavailable while it boots. Clients must use another member's in the meantime."
 
 
 def restart_report(run: Run) -> RestartReport:
@@ -220,7 +222,8 @@ def restart_report(run: Run) -> RestartReport:
         selected = scope["selected"]
         who = "All members" if len(selected) == len(run.names) else ", ".join(selected)
         verb = "runs" if len(selected) == 1 else "run"
-        lines.append(f"{who} {verb} with {_describe_update(run)}. {_describe_max_gap(run)}")
+        update = f"{who} {verb} with {_describe_update(run)}."
+        lines.append(" ".join([update, _describe_max_gap(run), *_describe_client_wait(run)]))
     else:
         lines.append(_nothing_to_apply(run))
     return {"lines": [*lines, *_remaining_work(run, scope)]}
@@ -270,6 +273,12 @@ def _describe_max_gap(run: Run) -> str:
     longest_s = max(later - earlier for earlier, later in pairwise(since)) / 1e9
     blocks = "blocks" if min(times) <= max(first, 1) else f"the last {len(since)} blocks"
     return f"Longest gap between {blocks}: {longest_s:.1f} s."
+
+
+def _describe_client_wait(run: Run) -> list[str]:
+    variables = (Result.RESTART_JOINED, Result.RESTART_TRANSFERRED)
+    results = [result or {} for variable in variables for result in run.results.by_member(variable).values()]
+    return describe_longest_wait([result["transfer"] for result in results if result.get("transfer")])
 
 
 def require_da_access(run: Run) -> None:

@@ -12,6 +12,7 @@ import typing as t
 from ansible.playbook.task_include import TaskInclude
 
 from .._findings.typed_command import resolve_commands
+from .._plan.downtime import describe_transfer
 from .._run.connection_errors import simplify_error
 from .._run.request import STAGES
 
@@ -20,6 +21,8 @@ if t.TYPE_CHECKING:
 
     from ansible.executor.task_result import TaskResult as RawResult
     from ansible.playbook.task import Task
+
+    from ...module_utils._member.election import TransferTimes
 
 
 # Ansible's error for a task that needs discovery after it was skipped.
@@ -35,6 +38,7 @@ class TaskData(t.TypedDict, total=False):
     failed: bool
     warnings: Sequence[str]
     repairs: Sequence[str]
+    transfer: TransferTimes | None
     results: Sequence[Mapping[str, object]]
     diff: object
     about: str
@@ -141,6 +145,8 @@ class Stages:
                 self.resumed = bool(result.data.get("resumed"))
                 self.health_summary = str((result.data.get("health") or {}).get("summary", ""))
         self.repairs += result.data.get("repairs") or []
+        if result.task.action == "evnode.sequencer_ha.member" and (times := result.data.get("transfer")):
+            stage.messages.append(f"{result.host} transferred leadership. {describe_transfer(times)}")
         if result.data.get("changed") and result.host not in stage.changed:
             stage.changed.append(result.host)
         shown = result.data.get("_ansible_verbose_always") and result.data.get("msg")

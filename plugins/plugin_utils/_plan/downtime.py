@@ -2,13 +2,15 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Estimate the downtime of a cutover, a rollback or a restart of the leader."""
+"""Estimate the downtime of a cutover, a rollback or a leadership transfer, and the clients' wait."""
 
 from __future__ import annotations
 
 import typing as t
 from collections.abc import Sequence
 
+from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
+from ...module_utils._member.election import TransferTimes, window_timeout_s
 from ...module_utils._types.profile import Profile
 from .._run.run import Run
 from .._run.running_nodes import is_lazy
@@ -57,11 +59,44 @@ def expected_client_wait(profile: Profile, downtime: Downtime) -> Downtime:
 _LEADER_CHANGE_S = (0.3, 2.0)
 
 
-def leader_restart_downtime(run: Run) -> str:
-    """Return a sentence with the downtime to expect when the leader is restarted."""
-    return describe_expected(run, _LEADER_CHANGE_S)
+def describe_expected_transfer(run: Run) -> str:
+    """Return sentences with the downtime and the clients' wait to expect of a leadership transfer."""
+    profile = run.sequencer_profile
+    downtime = expected_downtime(profile, _LEADER_CHANGE_S)
+    low, high = expected_client_wait(profile, downtime)
+    wait = Downtime(low, high + window_timeout_s(float(profile["block_time_s"] or 1.0)))
+    return _describe(run, downtime, wait, drains_proxy=True)
 
 
 def describe_expected(run: Run, takes: Sequence[float]) -> str:
-    low, high = expected_downtime(run.sequencer_profile, (takes[0], takes[1]))
-    return f"Expected downtime: {low} to {high} s."
+    """Return sentences with the downtime and the clients' wait to expect of a handover."""
+    profile = run.sequencer_profile
+    downtime = expected_downtime(profile, (takes[0], takes[1]))
+    drains_proxy = profile["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S
+    return _describe(run, downtime, expected_client_wait(profile, downtime), drains_proxy=drains_proxy)
+
+
+def _describe(run: Run, downtime: Downtime, wait: Downtime, *, drains_proxy: bool) -> str:
+    profile, has_proxy = run.sequencer_profile, run.settings.get("evnode_client_proxy")
+    sentence = f"Expected downtime: {downtime.low} to {downtime.high} s."
+    clients = f"{'wait' if has_proxy else 'are refused'} for {wait.low:.0f} to {wait.high:.0f} s."
+    if run.settings.get("evnode_intake_ports") or profile["client_ports"]:
+        return f"{sentence} Clients {clients}"
+    if not (has_proxy and drains_proxy):
+        return sentence
+    # Whether the execution clients are peers is decided on the leader, right before the drain.
+    return f"{sentence} {'If their ports are drained, clients' if profile['execution'] else 'Clients'} {clients}"
+
+
+def describe_transfer(times: TransferTimes) -> str:
+    """Return sentences with the downtime and the clients' wait that a leadership transfer has caused."""
+    return " ".join([f"Downtime: {times['downtime_s']:.1f} s.", *describe_longest_wait([times])])
+
+
+def describe_longest_wait(transfers: Sequence[TransferTimes]) -> list[str]:
+    """Return a sentence with the clients' longest wait in these leadership transfers, if they were drained."""
+    longest = max(transfers, key=lambda times: times["client_wait_s"], default=None)
+    if not longest or not longest["client_wait_s"]:
+        return []
+    effect = "The proxy held requests" if longest["is_held"] else "Clients were refused"
+    return [f"{effect} for {longest['client_wait_s']:.1f} s."]

@@ -149,6 +149,39 @@ def test_the_report_has_each_restart_and_the_longest_gap_of_the_whole_run() -> N
 
 
 @pytest.mark.parametrize(
+    ("settings", "profile", "clients"),
+    [
+        ({"evnode_client_proxy": True}, {"client_ports": [9090]}, " Clients wait for 5 to 16 s."),
+        ({}, {"client_ports": [9090]}, " Clients are refused for 5 to 16 s."),
+        ({}, {"client_ports": [9090], "block_time_s": 5.0}, " Clients are refused for 21 to 27 s."),
+        (
+            {"evnode_client_proxy": True},
+            {"execution": {"eth_url": "http://127.0.0.1:8545"}},
+            " If their ports are drained, clients wait for 5 to 16 s.",
+        ),
+        ({}, {}, ""),
+    ],
+)
+def test_the_plan_has_the_clients_wait(settings: dict[str, t.Any], profile: dict[str, t.Any], clients: str) -> None:
+    run = Restart(3, **settings)
+    run.variables["discovery_chain"]["sequencer"] = {**RAFT, **profile}
+    assert run.order(node_1="changed")["steps"][-1].endswith(f".0 s.{clients}")
+
+
+def test_the_plan_of_a_reboot_warns_of_unavailable_addresses() -> None:
+    assert "address is unavailable while it boots" in Restart(3, evnode_reboot=True).order()["steps"][-1]
+
+
+def test_the_report_has_the_clients_longest_wait() -> None:
+    run = Restart(3)
+    run.order(node_1="changed")
+    times = {"downtime_s": 2.0, "client_wait_s": 5.12, "is_held": True}
+    run.hosts["node-1"]["restart_examined"]["transfer"] = times
+    run.hosts["node-2"]["restart_transferred"] = {"transfer": {**times, "client_wait_s": 6.04}}
+    assert run.report({10: 0, 11: 2})[-1].endswith("between blocks: 2.0 s. The proxy held requests for 6.0 s.")
+
+
+@pytest.mark.parametrize(
     ("blocks", "text"), [({50: 0, 51: 2}, "between the last 2 blocks: 2.0 s"), ({}, "The downtime is unknown")]
 )
 def test_the_report_claims_no_downtime_that_it_has_not_measured(blocks: dict[int, float], text: str) -> None:

@@ -116,6 +116,22 @@ def test_a_removed_block_is_reported() -> None:
     assert 'id="repairs"' not in page(report(complete(Decisions, {"chain": CHAIN}), stages(), "now"))
 
 
+@pytest.mark.parametrize(
+    ("wait_s", "is_held", "clients"),
+    [
+        (5.12, True, " The proxy held requests for 5.1 s."),
+        (6, False, " Clients were refused for 6.0 s."),
+        (0, True, ""),
+    ],
+)
+def test_a_leadership_transfer_is_reported(wait_s: float, is_held: bool, clients: str) -> None:
+    run, task = Stages(), SimpleNamespace(action="evnode.sequencer_ha.member")
+    result = {"transfer": {"downtime_s": 2.004, "client_wait_s": wait_s, "is_held": is_held}}
+    run.play("Transfer leadership")
+    run.ok(SimpleNamespace(host=SimpleNamespace(get_name=lambda: "node-1"), task=task, result=result))
+    assert run.all[-1].messages == [f"node-1 transferred leadership. Downtime: 2.0 s.{clients}"]
+
+
 def test_downtime_is_drawn_between_its_blocks() -> None:
     shown = page(report(complete(Decisions, {"chain": CHAIN, "cutover": HANDOVER}), stages(), "now"))
     # The last two of the three seconds shown. The line is slightly narrower than the page.
