@@ -12,11 +12,13 @@ from __future__ import annotations
 import argparse
 import contextlib
 import http.client
+import itertools
 import re
 import shutil
 import statistics
 import sys
 import time
+from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import yaml
@@ -30,11 +32,13 @@ from lab.testkit.playbook import Controller
 
 OUTPUT_DIR = CHECKOUT / "build" / "bench" / "clients"
 _LOAD_S, _CONNECTIONS = 3.0, 8
+_LEADS_PER_RUN = 2  # the wait depends on the phase of the DA submissions, which changes with the leader
 
 
 class Bench:
     def __init__(self, lab: Settings) -> None:
         self.lab, self.members, self.failed = lab, list(lab.hosts[:3]), 0
+        self.waits: dict[str, list[float]] = defaultdict(list)
         client = {"evnode_execution_service": execution.UNIT} if execution.is_enabled() else {}
         self.controller = Controller(lab, OUTPUT_DIR, settings={"evnode_client_proxy": True, **client})
         self.controller.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, self.members)), encoding="utf-8")
@@ -49,13 +53,16 @@ class Bench:
             raise LabError(f"{name}: {outcome.errors(12)}")
         return outcome.text
 
-    def measure_planned(self, name: str, *arguments: str) -> None:
+    def measure_planned(self, name: str, *arguments: str, calls_all: bool = False) -> None:
+        """Send transactions during the whole run: to the sequencer's host, or to all members in turn."""
         host = self.members[0]
         before = history.height(self.lab, host) or 1
-        with Client(self.lab, host) as client:
+        targets = itertools.cycle(self.members if calls_all else [host])
+        with Client(self.lab, host, choose_host=lambda: next(targets)) as client:
             health = re.findall(r"Health: (\w+)", self.run(name, *arguments))[-1]
         count = without_first_reset(client.count(), self.lab)
         self.failed += bool(count.errors or count.lost or count.twice)
+        self.waits[name].append(count.longest_s)
         print(
             f"{name}: {count}, downtime {history.max_block_gap_s(self.lab, host, before):.1f} s, {health}", flush=True
         )
@@ -65,13 +72,21 @@ class Bench:
         return [host for host in self.members if host != leader]
 
     def measure_operations(self) -> None:
-        self.measure_planned("lead", "--tags", "lead", "-e", f"evnode_leader={self.followers()[0].name}")
-        self.measure_planned("restart", "--tags", "restart", "-e", "evnode_restart=all", "--skip-tags", "verify")
+        for _lead in range(_LEADS_PER_RUN):
+            successor = f"evnode_leader={self.followers()[0].name}"
+            self.measure_planned("lead", "--tags", "lead", "-e", successor, calls_all=True)
+        restart = ("--tags", "restart", "-e", "evnode_restart=all", "--skip-tags", "verify")
+        self.measure_planned("restart", *restart, calls_all=True)
         for host in self.members:  # as if another version of the collection had written them
             root = machine.root(host)
             for path in (*root.glob("etc/systemd/system/evnode-[wg]*.service"), *root.glob("etc/evnode-proxy/*/*.cfg")):
                 path.write_bytes(path.read_bytes() + b"\n")
-        self.measure_planned("upgrade", "--skip-tags", "verify")
+        self.measure_planned("upgrade", "--skip-tags", "verify", calls_all=True)
+
+    def print_waits(self) -> None:
+        for name, waits in self.waits.items():
+            median_s = statistics.median(waits)
+            print(f"{name}: longest wait in {len(waits)} runs: median {median_s:.1f} s, max {max(waits):.1f} s")
 
     def measure_power_loss(self, outside: Host | None = None) -> None:
         others = self.followers()
@@ -143,6 +158,7 @@ def main() -> int:
                         machine.shutdown(host)
                 bench.measure_operations()
                 bench.measure_planned("rollback", "--tags", "rollback", "-e", "evnode_repair_da=true")
+            bench.print_waits()
             return int(bench.failed > 0)
         except LabError as error:
             print(f"bench: {error}", file=sys.stderr)
