@@ -41,6 +41,9 @@ from . import archive, listener
 from .archive import CHECKPOINT_DIR, Directory, StoreError
 
 RUN_DIR = TrustedPath("/run")
+# The account's name in the server's private passwd file. Under its own name, sshd would find it in the host's shadow
+# database, and refuse even a key if the password is locked or the account has expired.
+LOGIN = "evnode-copy-login"
 # tar's exit code if files changed or vanished while it read them.
 _TAR_FILES_CHANGED = 1
 # Timeout for finishing the writes after all data has been received.
@@ -151,7 +154,7 @@ def serve(
         log = systemd.log_summary(service, run=run)
         systemd.stop_and_reset(service, run=run)
         raise StoreError(f"The temporary sshd does not respond on {address} port {port}. Last log lines: {log}")
-    return Source(address, port, directory.user, host_key)
+    return Source(address, port, LOGIN, host_key)
 
 
 def write_cleanup(directory: Directory, state_dir: TrustedPath) -> str:
@@ -176,7 +179,7 @@ def _write_server_files(directory: Directory, readers: Sequence[tuple[str, str]]
     # sshd rejects a key that belongs to its own user and is readable by the group.
     os.chmod(f"{server_dir}/host_key", 0o640 if account.uid else 0o600)
     # This private passwd file gives the account a shell, which sshd needs to run a command.
-    passwd = f"{directory.user}:x:{account.uid}:{account.gid}::{server_dir}:/bin/sh\n"
+    passwd = f"{LOGIN}:x:{account.uid}:{account.gid}::{server_dir}:/bin/sh\n"
     if account.uid == 0:
         passwd += _privilege_separation_entry()
     keys = (f'restrict,from="{ipaddress.ip_address(reader)}" {" ".join(key.split()[:2])}\n' for key, reader in readers)

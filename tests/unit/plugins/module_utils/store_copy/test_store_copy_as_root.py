@@ -25,7 +25,7 @@ class LaunchedError(Exception):
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="the host key is given to root")
 @pytest.mark.parametrize(
-    ("user", "key_mode", "users"), [("root", 0o600, ["root", "sshd"]), ("daemon", 0o640, ["daemon"])]
+    ("user", "key_mode", "users"), [("root", 0o600, [transfer.LOGIN, "sshd"]), ("daemon", 0o640, [transfer.LOGIN])]
 )
 def test_sshd_can_separate_privileges_only_as_root(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, user: str, key_mode: int, users: list[str]
