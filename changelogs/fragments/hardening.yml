@@ -1,3 +1,5 @@
 ---
 bugfixes:
   - The block store copy works if the node runs as root, and root's password is locked or its account has expired.
+  - On systemd 255 and later, preflight and the uninstall no longer report ``unit-not-loaded`` because another unit was
+    enabled without a reload, as a snap update does.

@@ -63,7 +63,7 @@ from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import PROC, credentials, executable, listening_sockets_of, read_variable, stat_fields
 from .._system.service_account import service_account, with_groups
-from .._system.systemd import all_properties
+from .._system.systemd import all_properties, has_changed_on_disk
 from .._system.trusted_path import TrustedPath, from_unit, join, parent
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
@@ -137,6 +137,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
     host = host or Host()
     service = f"{unit}.service"
     properties = all_properties(service, run=host.run)
+    properties["NeedDaemonReload"] = has_changed_on_disk(properties, run=host.run)
     fragment, *drop_ins = map(from_unit, [properties["FragmentPath"], *properties["DropInPaths"]])
     unit_text = "\n".join(map(_read_text, [fragment, *drop_ins]))
     managed_unit, provisioned = _read_ownership(service, fragment, host)

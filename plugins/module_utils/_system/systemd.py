@@ -7,7 +7,9 @@
 from __future__ import annotations
 
 import contextlib
+import glob
 import json
+import os
 import re
 import time
 import typing as t
@@ -23,6 +25,7 @@ from .unit_writer import transient_command, transient_properties
 
 # systemctl's exit code for a unit that is not loaded (LSB: "program is not installed").
 _NOT_LOADED = 5
+_MANAGER = "/org/freedesktop/systemd1"
 STOPPED_STATES = ("inactive", "failed")
 STARTED = "ExecMainStartTimestampMonotonic"
 
@@ -30,16 +33,52 @@ STARTED = "ExecMainStartTimestampMonotonic"
 def all_properties(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
     """Return all properties of a unit as typed D-Bus values. A command line, for example, is a list."""
     escaped = "".join(char if re.fullmatch(r"[A-Za-z0-9]", char) else f"_{ord(char):02x}" for char in unit)
-    bus_object = ["org.freedesktop.systemd1", f"/org/freedesktop/systemd1/unit/{escaped}"]
+    return _read_bus_object(f"{_MANAGER}/unit/{escaped}", unit, run)
+
+
+def _read_bus_object(path: str, name: str, run: Runner) -> dict[str, t.Any]:
+    bus_object = ["org.freedesktop.systemd1", path]
     result = run(["busctl", "--json=short", "call", *bus_object, "org.freedesktop.DBus.Properties", "GetAll", "s", ""])
     if result.rc != 0:
         raise UnitError(
-            f"Cannot read the properties of {unit} from systemd: {result.stderr.strip() or result.stdout.strip()}"
+            f"Cannot read the properties of {name} from systemd: {result.stderr.strip() or result.stdout.strip()}"
         )
     try:
-        return {name: value["data"] for name, value in json.loads(result.stdout)["data"][0].items()}
+        return {key: value["data"] for key, value in json.loads(result.stdout)["data"][0].items()}
     except (ValueError, LookupError, TypeError) as exc:
-        raise UnitError(f"busctl did not return the properties of {unit} as JSON: {result.stdout[:80]!r}") from exc
+        raise UnitError(f"busctl did not return the properties of {name} as JSON: {result.stdout[:80]!r}") from exc
+
+
+def has_changed_on_disk(properties: Mapping[str, t.Any], *, run: Runner = _run) -> bool:
+    """Return whether the files of a unit have changed since systemd loaded them, given its ``all_properties``.
+
+    Since systemd 255, an enable without a reload, as by snapd, sets NeedDaemonReload on all units. That shows on
+    init.scope, which has no files. The unit's files are then compared with the time of the last reload.
+    """
+    if not properties["NeedDaemonReload"]:
+        return False
+    if show("init.scope", ["NeedDaemonReload"], run=run).get("NeedDaemonReload") != "yes":
+        return True
+    manager = _read_bus_object(_MANAGER, "the service manager", run)
+    # The first is 0 until a reload, and the second is the time of the load at boot.
+    loaded_us = manager.get("UnitsLoadTimestamp") or manager.get("UnitsLoadStartTimestamp") or 0
+    paths = [properties["FragmentPath"], properties["SourcePath"], *properties["DropInPaths"]]
+    paths += _find_drop_in_directories(properties["Names"], manager["UnitPath"])
+    try:
+        # ctime, because cp -p and package managers keep an old mtime.
+        times_ns = [stat(path).st_ctime_ns for path in paths if path for stat in (os.stat, os.lstat)]
+    except OSError:
+        return True
+    return any(time_ns // 1000 >= loaded_us for time_ns in times_ns)
+
+
+def _find_drop_in_directories(names: Sequence[str], search_path: Sequence[str]) -> Iterator[str]:
+    """Yield those of a service, including the ones of its template, of a prefix of its name, and of all services."""
+    for directory in search_path:
+        for path in glob.glob(f"{glob.escape(directory)}/*service.d"):
+            prefix = os.path.basename(path).removesuffix("service.d").removesuffix(".")
+            if any(name.startswith(prefix) for name in names):
+                yield path
 
 
 def active_state(unit: str, *, run: Runner = _run) -> str:
