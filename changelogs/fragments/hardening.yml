@@ -3,3 +3,4 @@ bugfixes:
   - The block store copy works if the node runs as root, and root's password is locked or its account has expired.
   - On systemd 255 and later, preflight and the uninstall no longer report ``unit-not-loaded`` because another unit was
     enabled without a reload, as a snap update does.
+  - On Ubuntu 26.04, the restart of the node after a crashed handover no longer waits for a flush of all file systems.

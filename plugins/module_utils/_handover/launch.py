@@ -42,7 +42,8 @@ def restore_script(settings: Settings) -> str:
     A node that is already running is not affected. An execution client is started only if the handover has stopped it.
     """
     lines = [
-        f"sync -- {shlex.quote(os.path.dirname(settings.current))} || exit 1",
+        # Without --data, the sync of uutils (Ubuntu 26.04) flushes all file systems, and may outlast TimeoutStopSec.
+        f"sync --data -- {shlex.quote(os.path.dirname(settings.current))} || exit 1",
         f"rm -f -- {shlex.quote(settings.fence)}",
     ]
     if settings.reth_unit:

@@ -163,6 +163,7 @@ def test_node_starts_after_the_service_exits_but_only_if_its_mode_is_durable(tmp
     script.write_text(launch.restore_script(settings))
     subprocess.run(["/bin/sh", script], env=tools(tmp_path, without=["sync"] if disk == "broken" else []), check=False)
     logged = (tmp_path / "said").read_text()
+    assert logged.startswith(f"sync --data -- {os.path.dirname(settings.current)}\n"), "only this directory is flushed"
     starts = disk == "sound"
     assert ("systemctl start --no-block -- ev-node.service" in logged) is starts
     assert (f"nft delete table inet {settings.table}" in logged) is starts
