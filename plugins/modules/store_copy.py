@@ -232,7 +232,7 @@ def main() -> None:
     )
     is_changing = module.params["state"] not in _READ_ONLY
     if module.check_mode and is_changing:
-        module.exit_json(skipped=True, msg="Check mode copies nothing.")
+        module.exit_json(changed=False, msg="Check mode copies nothing.")
     try:
         module.exit_json(changed=is_changing, **_run_step(module.params))
     except (HaError, OSError, ValueError) as exc:

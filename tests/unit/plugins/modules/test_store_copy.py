@@ -37,3 +37,8 @@ def test_server_lifetime_covers_both_copies_and_the_checkpoint(
     }
     assert run_module(store_copy, arguments)["sources"]["chain"]["port"] == 7
     assert lifetimes == [2 * seconds + 7200]
+
+
+def test_check_mode_copies_nothing_and_returns_no_deprecated_key(run_module: ModuleRun) -> None:
+    result = run_module(store_copy, {"state": "copied", "profile": PROFILE}, check=True)
+    assert result["changed"] is False and "skipped" not in result
