@@ -4,3 +4,6 @@ bugfixes:
   - On systemd 255 and later, preflight and the uninstall no longer report ``unit-not-loaded`` because another unit was
     enabled without a reload, as a snap update does.
   - On Ubuntu 26.04, the restart of the node after a crashed handover no longer waits for a flush of all file systems.
+minor_changes:
+  - A restore that finds a later header on the DA layer prints its DA height. If it is forged,
+    ``evnode_restore_accept_fork=header_BLOCK_at_DAHEIGHT`` ignores only that header, and keeps the rest of the DA check.

@@ -6,7 +6,7 @@
 
 ev-node does not report whether it has reached the DA head. A header without its data would not show in the node's
 height either, although that height has been signed. Signatures are not verified: anyone can write to a namespace, but a
-forged header can only make a restore refuse.
+forged header can only make a restore refuse, until the operator has it ignored.
 
 An unreadable blob may be a stranger's, or a header in a newer format. It is counted, and is an error only in the place
 of a header that the node has seen included, which no stranger can remove.
@@ -16,6 +16,7 @@ from __future__ import annotations
 
 import functools
 import typing as t
+from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 
 from .._node import da_client
@@ -27,13 +28,17 @@ _PARALLEL_REQUESTS = 8
 
 
 class Scan(t.NamedTuple):
-    """The next DA height to read, the highest block found below it, and the DA head. ``error`` has ended the scan."""
+    """The next DA height to read, the highest block found below it, and the DA head. ``error`` has ended the scan.
+
+    ``found_at``: the first DA height with a header of the highest block.
+    """
 
     next_height: int
     highest_block: int = 0
     head: int | None = None
     error: str | None = None
     unreadable_blobs: int = 0
+    found_at: int = 0
 
 
 class Included(t.NamedTuple):
@@ -51,13 +56,18 @@ def scan(
     *,
     seconds: float,
     included: Included | None = None,
+    ignored: Collection[tuple[int, int]] = (),
     clock: Clock = SYSTEM_CLOCK,
 ) -> Scan:
-    """Continue a scan of the header namespace (hex) up to the DA head, or for about ``seconds``."""
+    """Continue a scan of the header namespace (hex) up to the DA head, or for about ``seconds``.
+
+    ``ignored``: the block and the DA height of each forged header. A real one may have either of them.
+    """
     next_height, highest, unreadable = start.next_height, start.highest_block, start.unreadable_blobs
+    found_at = start.found_at
     head = error = None
     deadline = clock.monotonic() + seconds
-    read = functools.partial(_read_da_height, settings, namespace, chain_id)
+    read = functools.partial(_read_da_height, settings, namespace, chain_id, ignored)
     try:
         head = read_head(settings)
         if head < next_height - 1:
@@ -73,16 +83,21 @@ def scan(
         with ThreadPoolExecutor(_PARALLEL_REQUESTS) as pool:
             while next_height <= head and clock.monotonic() < deadline:
                 for block, count in pool.map(read, range(next_height, min(next_height + _PARALLEL_REQUESTS, head + 1))):
-                    next_height, highest, unreadable = next_height + 1, max(highest, block), unreadable + count
+                    if block > highest:
+                        highest, found_at = block, next_height
+                    next_height, unreadable = next_height + 1, unreadable + count
     except da_client.DaError as exc:
         error = exc.message
     except (KeyError, TypeError, ValueError):
         error = "the DA node's response is not in Celestia's format"
-    return Scan(next_height, highest, head, error, unreadable)
+    return Scan(next_height, highest, head, error, unreadable, found_at)
 
 
-def _read_da_height(settings: da_client.DaSettings, namespace: str, chain_id: str, da_height: int) -> tuple[int, int]:
+def _read_da_height(
+    settings: da_client.DaSettings, namespace: str, chain_id: str, ignored: Collection[tuple[int, int]], da_height: int
+) -> tuple[int, int]:
     """Return the chain's highest block at a DA height, and the number of unreadable blobs."""
     blobs = read_blobs(settings, namespace, da_height, timeout=BLOB_TIMEOUT_S)
-    highest = max((header_height(blob, chain_id) for blob in blobs), default=0)
+    blocks = (header_height(blob, chain_id) for blob in blobs)
+    highest = max((block for block in blocks if (block, da_height) not in ignored), default=0)
     return highest, sum(not is_readable(blob) for blob in blobs)

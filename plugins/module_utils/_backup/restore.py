@@ -159,15 +159,14 @@ def _read_sync(plan: Plan) -> dict[str, t.Any]:
     node = _client(plan)
     with locked(plan) as record:
         namespace = node.namespaces()["header"] or ""
-        source = hashlib.sha256(f"{plan.da['address']} {namespace}".encode()).hexdigest()
-        # The record of an earlier release has no count of unreadable blobs.
-        next_height, highest_block, *unreadable = record.scan if record.scan_source == source else (0, 0)
+        source = hashlib.sha256(f"{plan.da['address']} {namespace} {plan.ignored_headers}".encode()).hexdigest()
+        next_height, highest_block, unreadable, found_at = record.scan if record.scan_source == source else (0, 0, 0, 0)
         # Headers are published in order, so none that the node lacks is older than its newest included one.
         included = _read_included(node)
         first = included.da_height if included else plan.node["da_start_height"] or 1
-        start = published.Scan(max(next_height, first), highest_block, unreadable_blobs=sum(unreadable))
+        start = published.Scan(max(next_height, first), highest_block, unreadable_blobs=unreadable, found_at=found_at)
         scan = _scan_da_layer(plan, namespace, start, included)
-        progress = scan.next_height, scan.highest_block, scan.unreadable_blobs
+        progress = scan.next_height, scan.highest_block, scan.unreadable_blobs, scan.found_at
         write_record(plan, record._replace(scan=progress, scan_source=source))
     compared = [full_nodes.compare(address, node) for address in plan.full_nodes]
     state, service = node.state(), plan.member.service
@@ -194,8 +193,10 @@ def _scan_da_layer(
 ) -> published.Scan:
     """Not as root, because the backup chooses the address."""
     account, settings = service_account(plan.node), DaSettings(**plan.da)
+    chain_id = plan.node["chain_id"]
+    ignored = {(block, da_height) for block, da_height in plan.ignored_headers}  # JSON has made them lists
     scan = functools.partial(
-        published.scan, settings, namespace, plan.node["chain_id"], start, seconds=_SCAN_S, included=included
+        published.scan, settings, namespace, chain_id, start, seconds=_SCAN_S, included=included, ignored=ignored
     )
     return published.Scan(*request_unprivileged(account, scan, _SCAN_S + 3 * published.BLOB_TIMEOUT_S))
 

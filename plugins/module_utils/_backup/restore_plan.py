@@ -37,6 +37,7 @@ class Plan(t.NamedTuple):
 
     ``backup_id`` is None for a member's home, which is restored in place. ``confirmed`` lists the keys of
     ``evnode_overrides``. ``cluster`` is the number of the lost cluster, and ``raft_dir`` the next one's directory.
+    ``ignored_headers`` has the block and the DA height of each header that the operator has declared forged.
     """
 
     source: str
@@ -59,6 +60,7 @@ class Plan(t.NamedTuple):
     config_dir: TrustedPath = CONFIG_DIR
     state_dir: TrustedPath = STATE_DIR
     is_binary_name_confirmed: bool = False
+    ignored_headers: Sequence[tuple[int, int]] = ()
 
     @property
     def member(self) -> Member:
@@ -79,7 +81,7 @@ class Plan(t.NamedTuple):
 class Record(t.NamedTuple):
     """The progress of a restore. ``chain`` identifies the genesis, the account and the paths.
 
-    ``scan`` is the start of a ``Scan``, and ``scan_source`` identifies the DA node and the namespace that it has read.
+    ``scan`` is the start of a ``Scan``, and ``scan_source`` identifies its DA node, namespace and ignored headers.
     ``boot_id`` is that of the host when the data was copied. The phase ``REBOOTED`` means that the execution client's
     data has to be copied again: after a power cut, geth can rewind to a head from which ev-node cannot move it.
     """

@@ -54,6 +54,7 @@ class DaScan(t.TypedDict):
     head: int | None
     error: str | None
     unreadable_blobs: int
+    found_at: int
 
 
 class FullNode(t.TypedDict):

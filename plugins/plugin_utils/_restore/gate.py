@@ -6,12 +6,31 @@
 
 from __future__ import annotations
 
+import re
+
 from ...module_utils._backup.manifest import BackupError
 from ...module_utils._types.backup import DaScan, Sync
 from ...module_utils._types.mode import Mode
 from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
+
+_RISKS = ("da", "full_nodes", "halt")
+_IGNORED_HEADER = re.compile(r"header_([0-9]{1,30})_at_([0-9]{1,30})")
+
+
+def read_ignored_headers(run: Run) -> dict[str, tuple[int, int]]:
+    """Return the block and the DA height of each header in ``evnode_restore_accept_fork``. Raises BackupError."""
+    headers = {}
+    for value in run.settings.get("evnode_restore_accept_fork"):
+        if found := _IGNORED_HEADER.fullmatch(value):
+            headers[value] = int(found[1]), int(found[2])
+        elif value not in _RISKS:
+            raise BackupError(
+                f"evnode_restore_accept_fork contains {value!r}, but takes only {', '.join(_RISKS)} and "
+                "header_<block>_at_<DA height>. Correct it, and run again"
+            )
+    return headers
 
 
 def refuse_other_nodes(run: Run) -> None:
@@ -44,7 +63,10 @@ def da_problem(sync: Sync) -> str | None:
     """Return why the node is not known to have every block that is on the DA layer."""
     scan = sync["da"]
     if scan["highest_block"] > sync["height"]:
-        return f"the DA layer has a header of block {scan['highest_block']}, which the node has not reached"
+        return (
+            f"the DA layer has a header of block {scan['highest_block']} at DA height {scan['found_at']}, and the node "
+            "has not reached that block"
+        )
     if not is_scanned(scan):
         return f"the DA layer was not read from DA height {scan['next_height']} on: {scan['error'] or 'timeout'}"
     return None
@@ -80,10 +102,12 @@ def describe_sync(run: Run, sync: Sync) -> list[str]:
         for name, survey in run.results.by_member(Result.RESTORE_SURVEY).items()
         if (survey or {}).get("unreachable")
     ]
+    ignored = read_ignored_headers(run).values()
     block_hash = f" (hash {sync['hash']})" if sync["hash"] else ""
     return [
         f"{run.sequencer} runs as a full node at height {sync['height']}{block_hash}.",
         f"  DA layer      {da_problem(sync) or _describe_scan(sync['da'])}",
+        *(f"  Ignored       the header of block {block} at DA height {da_height}" for block, da_height in ignored),
         *(f"  Full node     {line}" for line in full_nodes or ["none in evnode_restore_full_nodes"]),
         *([f"  Unreachable   {', '.join(unreachable)}"] if unreachable else []),
     ]
@@ -103,9 +127,15 @@ def require_confirmation(run: Run, sync: Sync, signer_address: str | None, halt_
             f"The next block needs the proposer {sync['next_proposer']!r}, but the signing key has the address "
             f"{signer_address}. Put the current key into evnode_restore_secrets. {waiting}"
         )
-    risks = {}
+    risks, ignored = {}, list(read_ignored_headers(run))
     if problem := da_problem(sync):
         risks["da"] = f"The node may lack published blocks: {problem}. Check the DA node, and run again."
+    if sync["da"]["highest_block"] > height:
+        header = f"header_{sync['da']['highest_block']}_at_{sync['da']['found_at']}"
+        risks["da"] += (
+            " Anyone can publish a header, and its signature was not verified. If you have found that this one is "
+            f"forged, add -e evnode_restore_accept_fork={','.join([*accepted, header])} to ignore only that header."
+        )
     if not any(node["height"] for node in sync["full_nodes"]):
         risks["full_nodes"] = (
             "No full node confirmed the height, and full nodes can have blocks that were never published. Set "
@@ -119,7 +149,7 @@ def require_confirmation(run: Run, sync: Sync, signer_address: str | None, halt_
     if unaccepted := [text for name, text in risks.items() if name not in accepted]:
         raise BackupError(
             f"{' '.join(unaccepted)} To risk signing heights above {height} a second time, which forks the chain, add "
-            f"-e evnode_restore_accept_fork={','.join(risks)}. {waiting}"
+            f"-e evnode_restore_accept_fork={','.join([*ignored, *risks])}. {waiting}"
         )
     confirmed = run.settings.get("evnode_restore_height")
     if confirmed != height or not run.settings.get("evnode_restore_old_hosts_destroyed"):

@@ -33,7 +33,7 @@ from .._config.secret_files import SecretFile, secret_files
 from .._config.snapshot import APPLICATION_FLAGS, Snapshot
 from .._config.sources import inventory_inputs
 from .._run.run import Run, cluster_suffix
-from . import tampering
+from . import gate, tampering
 from .source import Source, confirmed_overrides
 
 _MAX_COPY_TIMEOUT_S = 10**6
@@ -104,6 +104,7 @@ def build_restore(run: Run, source: Source) -> Restore:
         timeout=run.settings.get("evnode_health_timeout") + node["longest_interval_s"],
         copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
         is_binary_name_confirmed=_is_binary_name_confirmed(run, node),
+        ignored_headers=list(gate.read_ignored_headers(run).values()),
     )
     return Restore(plan, files, _root_paths(source, overrides), signer_address, int(manifest.get("halt_height") or 0))
 

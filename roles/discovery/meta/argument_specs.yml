@@ -320,12 +320,11 @@ argument_specs:
         type: bool
         default: false
       evnode_restore_accept_fork:
-        description: With C(restore), start block production although the DA head was not reached (C(da)),
-          no full node responded (C(full_nodes)), or the last block before a halt is missing (C(halt)).
-          The sequencer may then sign existing heights again, and fork the chain.
+        description: With C(restore), produce blocks although the DA check failed (C(da)), no full node responded
+          (C(full_nodes)), or the last block before a halt is missing (C(halt)). C(header_BLOCK_at_DAHEIGHT) ignores one
+          DA header. Each can fork the chain.
         type: list
         elements: str
-        choices: [da, full_nodes, halt]
         default: []
       evnode_secure_logging:
         description: Whether to mask the results of tasks that handle secrets.

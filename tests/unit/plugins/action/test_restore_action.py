@@ -16,7 +16,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.action import restore
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 
-DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None, "unreadable_blobs": 0}
+DA = {"next_height": 31, "head": 30, "highest_block": 9, "error": None, "unreadable_blobs": 0, "found_at": 30}
 
 
 def catch_up(monkeypatch: pytest.MonkeyPatch, readings: list[tuple[int, int]]) -> str:

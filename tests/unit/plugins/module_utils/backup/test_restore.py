@@ -37,6 +37,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import GROUP, USER
 
+SCAN = published.scan
+
 
 @pytest.fixture
 def backup(tmp_path: Path) -> t.Any:
@@ -110,10 +112,10 @@ def test_a_scan_finds_the_highest_header_and_resumes_after_an_error(
     monkeypatch.setattr(da_client, "call", call)
     settings = da_client.DaSettings("")
     first = published.scan(settings, "00", "test", published.Scan(1), seconds=600)
-    assert first == (25, 300, 30, "syncing", 0)
-    assert published.scan(settings, "00", "test", first, seconds=0) == (25, 300, 30, None, 0)
+    assert first == (25, 300, 30, "syncing", 0, 3)
+    assert published.scan(settings, "00", "test", first, seconds=0) == (25, 300, 30, None, 0, 3)
     failing.clear()
-    assert published.scan(settings, "00", "test", first, seconds=600) == (31, 301, 30, None, 0)
+    assert published.scan(settings, "00", "test", first, seconds=600) == (31, 301, 30, None, 0, 30)
     assert "on another network" in str(published.scan(settings, "00", "test", published.Scan(90), seconds=600).error)
 
 
@@ -261,7 +263,7 @@ def restarting(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> tuple[Plan, m
     values = {"node": profile, "da": {"address": ""}, "full_nodes": [], "cluster": 1, "backup_id": "this"}
     plan = Plan(**{**dict.fromkeys(Plan._fields), **values, "config_dir": str(tmp_path), "state_dir": str(tmp_path)})
     (tmp_path / "chain").mkdir()
-    return plan, node
+    return plan._replace(ignored_headers=[]), node
 
 
 def test_the_node_may_restart_while_it_catches_up(restarting: tuple[Plan, mock.Mock]) -> None:
@@ -295,13 +297,13 @@ def test_headers_in_another_format_are_an_error(monkeypatch: pytest.MonkeyPatch)
 def test_a_strangers_blobs_are_only_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     data = b"\x0a\x0a\x0a\x08\x0a\x04test\x10\x32"
     scan = scan_blobs(monkeypatch, [b"spam", header_blob(50), data], [b"\xff" * 64, header_blob(99, "other")])
-    assert scan == published.Scan(3, 50, 2, None, unreadable_blobs=2)
+    assert scan == published.Scan(3, 50, 2, None, unreadable_blobs=2, found_at=1)
 
 
 def test_a_scan_continues_with_its_count_and_the_included_block(
     restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def scan(*arguments: t.Any, included: published.Included, seconds: float) -> published.Scan:
+    def scan(*arguments: t.Any, included: published.Included, **_options: object) -> published.Scan:
         return published.Scan(included.da_height, included.block, unreadable_blobs=arguments[-1].unreadable_blobs + 1)
 
     plan, node = restarting
@@ -309,6 +311,23 @@ def test_a_scan_continues_with_its_count_and_the_included_block(
     monkeypatch.setattr(published, "scan", scan)
     restore.read_sync(plan._replace(timeout=600))
     assert restore.read_sync(plan._replace(timeout=600))["da"] == published.Scan(3, 7, unreadable_blobs=2)._asdict()
+
+
+def test_an_ignored_header_hides_no_other_one_and_counts_again_in_the_next_run(
+    restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def find_highest(*ignored: list[int]) -> tuple[int, int]:
+        scan = restore.read_sync(restarting[0]._replace(timeout=600, ignored_headers=ignored))["da"]
+        return scan["highest_block"], scan["found_at"]
+
+    blobs = {1: [header_blob(7)], 2: [header_blob(8), header_blob(99)], 3: [header_blob(99)]}
+    monkeypatch.setattr(published, "scan", SCAN)
+    monkeypatch.setattr(published, "read_head", lambda _settings: 3)
+    monkeypatch.setattr(published, "read_blobs", lambda _settings, _namespace, height, timeout: blobs[height])
+    assert find_highest() == find_highest() == (99, 2)
+    assert find_highest([99, 2]) == (99, 3)
+    assert find_highest([99, 2], [99, 3]) == (8, 2)
+    assert find_highest() == (99, 2)
 
 
 def test_the_da_layer_is_not_read_as_root(restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch) -> None:

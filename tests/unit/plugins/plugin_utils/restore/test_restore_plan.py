@@ -207,7 +207,8 @@ def test_another_node_prevents_a_restore(survey: t.Any, message: str | None) -> 
             gate.refuse_other_nodes(inventory)
 
 
-SCAN = {"next_height": 51, "highest_block": 20, "head": 50, "error": None, "unreadable_blobs": 0}
+SCAN = {"next_height": 51, "highest_block": 20, "head": 50, "error": None, "unreadable_blobs": 0, "found_at": 40}
+IGNORED = {"evnode_restore_accept_fork": ["header_99_at_7"]}
 BOTH = {"evnode_restore_accept_fork": ["da", "full_nodes"]}
 
 
@@ -228,6 +229,12 @@ def full_nodes(*heights: int | None) -> dict[str, object]:
         (full_nodes(None), {"evnode_restore_accept_fork": ["da"]}, "accept_fork=full_nodes"),
         ({"da": {**SCAN, "highest_block": 21}}, {"evnode_restore_accept_fork": ["full_nodes"]}, "block 21.*fork=da"),
         ({"da": {**SCAN, "next_height": 50}}, {}, "accept_fork=da"),
+        ({"da": {**SCAN, "highest_block": 21}}, {}, "block 21 at DA height 40.*fork=header_21_at_40 "),
+        ({"da": {**SCAN, "highest_block": 21}}, IGNORED, "fork=header_99_at_7,header_21_at_40 "),
+        ({"da": {**SCAN, "highest_block": 21}}, {"evnode_restore_accept_fork": ["da"]}, None),
+        ({"da": {**SCAN, "error": "refused"}}, IGNORED, "was not read"),
+        (full_nodes(), IGNORED, "fork=header_99_at_7,full_nodes"),
+        ({}, IGNORED, None),
         ({"da": {**SCAN, "head": None, "error": "refused"}, **full_nodes()}, {}, "accept_fork=da,full_nodes"),
         ({"da": {**SCAN, "head": None, "error": "refused"}, **full_nodes()}, BOTH, None),
         (full_nodes(), {**BOTH, "evnode_restore_height": 0}, "Confirmation required"),
@@ -425,3 +432,15 @@ def test_no_block_is_produced_unasked_below_the_last_block_of_a_halt() -> None:
     gate.require_confirmation(inventory_of(**confirmed, evnode_restore_accept_fork=["halt"]), sync, ADDRESS, 21)
     with pytest.raises(BackupError, match=r"halted after block 21.*accept_fork=halt"):
         gate.require_confirmation(inventory_of(**confirmed, **BOTH), sync, ADDRESS, 21)
+
+
+def test_the_host_and_the_summary_get_the_ignored_headers(build: t.Callable[..., Restore]) -> None:
+    assert build(evnode_restore_accept_fork="da,header_99_at_7").plan.ignored_headers == [(99, 7)]
+    sync: t.Any = {"height": 20, "hash": None, "da": SCAN, **full_nodes(20)}
+    assert "header of block 99 at DA height 7" in " ".join(gate.describe_sync(inventory_of(**IGNORED), sync))
+
+
+@pytest.mark.parametrize("value", ["all", "header_99", "header_99_at_7x", "header_-1_at_7", "header_\u00b2_at_7"])
+def test_an_unknown_override_is_refused(build: t.Callable[..., Restore], value: str) -> None:
+    with pytest.raises(BackupError, match="evnode_restore_accept_fork contains"):
+        build(evnode_restore_accept_fork=["da", value])
