@@ -7,3 +7,7 @@ bugfixes:
 minor_changes:
   - A restore that finds a later header on the DA layer prints its DA height. If it is forged,
     ``evnode_restore_accept_fork=header_BLOCK_at_DAHEIGHT`` ignores only that header, and keeps the rest of the DA check.
+security_fixes:
+  - The service account could put a Jinja template into a printed command, through the chain ID or a path. Ansible
+    evaluated it on the controller if the operator ran that command. Such a value is now printed as a placeholder.
+    ``halt`` and ``resume`` print and accept a chain ID with ``_`` in place of each special character.

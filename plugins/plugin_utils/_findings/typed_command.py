@@ -20,6 +20,9 @@ from ...module_utils._system.playbook import playbook_command
 _PLAYBOOK = "migrate.yml"
 _NO_BREAK = "\N{NO-BREAK SPACE}"
 _MANUAL = re.compile(r"(?<![\w/])docs/[\w/-]+\.md")
+# Ansible evaluates templates in -e, also after a "#jinja2:" header with other delimiters. Before that, it decodes
+# escapes such as \x7b, and it does not read quotes as a shell does. So only known characters are allowed.
+_NOT_LITERAL = re.compile(r"[^\w @%+=:,./~-]")
 _INSTALLED = "evnode.sequencer_ha."
 _PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
 _FILE_OPTIONS = {
@@ -34,8 +37,7 @@ def typed_command(*tags: str, **variables: str) -> str:
 
     The run's own are left out: they may contain a secret, and those meant for a single run must not be repeated.
     """
-    # Ansible splits the value of -e into words once more.
-    assignments = [f"{name}={shlex.quote(value)}" for name, value in variables.items()]
+    assignments = [format_assignment(name, value) for name, value in variables.items()]
     if _is_job():
         job = f"this job with the job tags {','.join(tags)}" if tags else "this job without job tags"
         return " and the variable ".join([job, *assignments])
@@ -47,6 +49,22 @@ def typed_command(*tags: str, **variables: str) -> str:
     for assignment in assignments:
         words += ["-e", assignment]
     return shlex.join(["ansible-playbook", *words])
+
+
+def format_assignment(name: str, value: str) -> str:
+    """Return the argument of -e. A host may have chosen the value, so one that is not literal becomes a placeholder."""
+    if not is_literal(value):
+        return f"{name}=VALUE"
+    return f"{name}={shlex.quote(value)}"  # Ansible splits the argument into words once more
+
+
+def is_literal(value: str) -> bool:
+    """Return whether Ansible takes a value as it is, if the operator pastes it into a command or the inventory."""
+    return not _NOT_LITERAL.search(value)
+
+
+def make_literal(value: str) -> str:
+    return _NOT_LITERAL.sub("_", value)
 
 
 def own_command() -> str:

@@ -12,7 +12,7 @@ from ...module_utils._node.da_polling import can_poll
 from ...module_utils._system.trusted_path import TrustedPath
 from ...module_utils._types.upgrade import Binaries
 from .._config.da_polling import has_new_binary
-from .._findings.typed_command import typed_command
+from .._findings.typed_command import is_literal, typed_command
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import find_leaders
@@ -76,5 +76,8 @@ def describe_undo(run: Run) -> list[str]:
     if not kept:
         return []
     first = next(iter(kept.values()))
-    command = typed_command("restart", evnode_program=f"file://{first['path']}", evnode_program_sha256=first["sha256"])
-    return [f"The new binary is installed on {', '.join(kept)}. To return to the previous one, run: {command}"]
+    binary, step = f"file://{first['path']}", "run"
+    if not is_literal(binary):
+        binary, step = "FILE", "copy it to FILE on the controller, because Ansible could expand its path, and run"
+    command = typed_command("restart", evnode_program=binary, evnode_program_sha256=first["sha256"])
+    return [f"The new binary is installed on {', '.join(kept)}. To return to the previous one, {step}: {command}"]

@@ -14,6 +14,7 @@ from ...module_utils._node import flags, version
 from ...module_utils._node.assumptions import RAFT_SETTINGS
 from ...module_utils._system import unit_writer
 from ...module_utils._system.errors import HaError
+from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._types.profile import Problem, Profile
 from ...module_utils._types.readings import NO_ANSWER, Access, NodeAnswer, Probed, ProbeResult, ProcessFacts, SignerFile
@@ -153,7 +154,7 @@ UNIT_NOT_LOADED = declare_rule(
     "unit-not-loaded",
     BLOCK,
     why="The members' units are derived from the unit as systemd loaded it, but its files have changed since then.",
-    evidence="`NeedDaemonReload` of the unit.",
+    evidence="`NeedDaemonReload` of the unit. If all units have that flag, the change times of the unit's files.",
     remedy="run systemctl daemon-reload",
 )
 
@@ -298,6 +299,12 @@ def _check_wrapper(reading: Reading) -> None:
     if not wrapper:
         return
     problem, command = wrapper["problem"] or reading.unconfirmed_binary, wrapper["command"]
+    if problem and problem == reading.unconfirmed_binary and is_expandable(reading.raw["binary"]):
+        # In evnode_overrides, the path would become a template.
+        problem = (
+            f"starts a binary whose path contains {EXPANDABLE}",
+            "move the binary to a path without these characters, and restart the sequencer",
+        )
     if not problem and wrapper["stays"] and not reading.logs_blocks():
         problem = (
             "hides the node's exit code. Its log is not in the journal either, so a clean stop cannot be verified",

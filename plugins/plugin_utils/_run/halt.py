@@ -14,10 +14,12 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._system.systemd import STOPPED_STATES
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Halt
-from .._findings.typed_command import typed_command
+from .._findings.typed_command import make_literal, typed_command
 from .actions import select_actions
 from .registered import Result
 from .run import Run
+
+_MAX_CHAIN_ID_LENGTH = 200
 
 
 def read_halts(run: Run) -> dict[str, Halt]:
@@ -25,8 +27,14 @@ def read_halts(run: Run) -> dict[str, Halt]:
     return {name: halt for name, halt in run.results.parts(Result.DISCOVERY_SELF, "halt").items() if halt}
 
 
+def _read_chain_id(profiles: Mapping[str, Profile]) -> str:
+    # The service account can put any JSON value into genesis.json.
+    return str(next(filter(None, (profile["chain_id"] for profile in profiles.values())), "unknown"))
+
+
 def find_chain_id(profiles: Mapping[str, Profile]) -> str:
-    return next(filter(None, (profile["chain_id"] for profile in profiles.values())), "unknown")
+    """Return the chain ID in a form that can be passed with -e, so that no ID can prevent a halt."""
+    return make_literal(_read_chain_id(profiles)[:_MAX_CHAIN_ID_LENGTH])
 
 
 def confirmed_command(action: str, profiles: Mapping[str, Profile]) -> str:
@@ -44,7 +52,7 @@ def refuse_during_halt(run: Run, stages: AbstractSet[str]) -> None:
 
 def require_confirmation(run: Run, action: str, consequence: str) -> None:
     given, chain_id = run.settings.get("evnode_halt"), find_chain_id(run.profiles)
-    if given != chain_id:
+    if given not in (chain_id, _read_chain_id(run.profiles)):
         reason = f"evnode_halt is {given}, but the chain of this inventory is {chain_id}." if given else consequence
         raise HaError(f"{reason} Nothing was changed. To confirm, run {confirmed_command(action, run.profiles)}")
 

@@ -445,6 +445,14 @@ def test_start_script_is_bypassed_if_that_is_safe(
     assert [problem["remedy"][: len(remedy or "")] for problem in problems.values()] == ([remedy] if remedy else [])
 
 
+def test_the_operator_is_not_told_to_confirm_a_binary_whose_path_is_a_template(case: Case) -> None:
+    case.raw["binary"] = "/home/chain/{{ 6 * 7 }}/node"
+    case.raw["wrapper"] = {"command": "/opt/run.sh", "stays": False, "problem": None}
+    case.raw["wrapper"].update(directory_by_root=True, binary_by_root=False)
+    remedies = " ".join(problem["remedy"] for problem in case.problems().values())
+    assert "move the binary" in remedies and "{{" not in remedies
+
+
 def test_binary_chosen_by_the_account_is_accepted_once_the_operator_confirms_it(case: Case) -> None:
     case.raw["wrapper"] = {
         "command": "/opt/run.sh",

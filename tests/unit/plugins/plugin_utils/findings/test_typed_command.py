@@ -26,6 +26,15 @@ from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, closing, 
 
 ROOT = Path(__file__).resolve().parents[5]
 OWN = "evnode.sequencer_ha"
+NOT_LITERAL = [
+    "chain-{{ 6 * 7 }}",
+    "chain-{% if true %}42{% endif %}",
+    r"chain-\x7b\x7b 6 * 7 \x7d\x7d",  # -e decodes escapes
+    "#jinja2:variable_start_string:'[[',variable_end_string:']]'\n[[ 6 * 7 ]]",
+    "my chain's 1",
+    "chain-$HOME",
+    "chain\x1b1",
+]
 
 
 @pytest.fixture
@@ -71,6 +80,19 @@ def test_a_command_in_a_table_survives_the_shell_and_ansible(start):
     login = ["-u", "ops", "--private-key", "/keys/" + "k" * 80]
     assert words == ["ansible-playbook", "my site.yml", "-i", "hosts", *login, "--tags", "restore", "-e"]
     assert parse_kv(variable) == {"home": "/srv/my node"}
+
+
+@pytest.mark.parametrize("value", NOT_LITERAL)
+@pytest.mark.parametrize("is_job", [False, True])
+def test_a_value_that_ansible_would_not_take_literally_is_left_out(monkeypatch, value, is_job):
+    if is_job:
+        monkeypatch.setenv("ORIGINAL_STDOUT_CALLBACK", "")
+    assert typed_command("restore", home=value).endswith(" home=VALUE")
+
+
+@pytest.mark.parametrize("value", ["file:///opt/a-1.0+b/évnode", "a b=c", " a,b@c%20~ "])
+def test_any_other_value_reaches_ansible_unchanged(value):
+    assert parse_kv(shlex.split(typed_command("restore", home=value))[-1]) == {"home": value}
 
 
 def test_no_message_spells_out_a_command_or_attaches_punctuation_to_one():

@@ -66,3 +66,14 @@ def test_a_failed_canary_prints_the_undo_command_and_blames_no_setting():
     assert error == "It cannot read the log."
     assert undo.startswith("The new binary is installed on node-2, node-3.")
     assert f"evnode_program=file://{LAST_GOOD['path']} -e evnode_program_sha256={LAST_GOOD['sha256']}" in undo
+
+
+def test_the_undo_command_leaves_out_a_path_with_a_template():
+    found = {**UPGRADED, "last_good": {**LAST_GOOD, "path": "/home/chain/{{ 6 * 7 }}/evnode.before"}}
+    restart, _plan = upgrade(DUE, found, DUE)
+    restart.order()
+    restart.hosts["node-1"]["restart_guarded"] = {"failed": True, "msg": "It cannot read the log"}
+    revert = decide("plan_revert", restart.hosts, **restart.variables)
+    message = decide("report_revert", restart.hosts, restart_revert=revert, **restart.variables)["msg"]
+    assert message.endswith(f"evnode_program=FILE -e evnode_program_sha256={LAST_GOOD['sha256']}")
+    assert "{{" not in message
