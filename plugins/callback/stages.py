@@ -35,6 +35,7 @@ from ansible.plugins.callback import CallbackBase
 from ansible.plugins.callback.default import CallbackModule as Default
 from ansible.utils.display import Display
 
+from ..module_utils._system.lock import EXPIRY_S
 from ..plugin_utils._findings.typed_command import localize, typed_command, wrap
 from ..plugin_utils._output import live as _live
 from ..plugin_utils._output.stages import Stages, TaskResult
@@ -80,6 +81,7 @@ class CallbackModule(CallbackBase):
         _live.on, _live.shows_health = watched, True
         self._columns = self._display.columns if watched else 0
         self._pid, self._has_ended = os.getpid(), False
+        self._locked_hosts: set[str] = set()
         atexit.register(self._print_interrupted)
 
     def _print(self, text: str, color: str | None = None, indent: str = "") -> None:
@@ -123,6 +125,11 @@ class CallbackModule(CallbackBase):
     def v2_runner_on_ok(self, result: t.Any) -> None:
         self._stages.ok(result)
         outcome = TaskResult.of(result)
+        if outcome.task.action == "evnode.sequencer_ha.run_lock" and not outcome.task.check_mode:
+            if outcome.task.args.get("state") == "absent":
+                self._locked_hosts.discard(outcome.host)
+            else:
+                self._locked_hosts.add(outcome.host)
         if outcome.task.vars.get("stage_progress"):
             stage = self._stages.all[-1]
             if not stage.printed:
@@ -178,6 +185,12 @@ class CallbackModule(CallbackBase):
         """Print what continues on the hosts after a run ended before its last task, after Ctrl+C for example."""
         if not self._has_ended and self._stages.tells_of_chain and os.getpid() == self._pid:
             self._print("The run was interrupted. A handover that has started finishes or aborts by itself.")
+            if self._locked_hosts:
+                self._print(
+                    f"The run lock stays on {', '.join(sorted(self._locked_hosts))} until the next run takes it over. "
+                    f"It suspends self-repair for {EXPIRY_S // 60} minutes, and an unfinished rotation or upgrade "
+                    "until you finish it."
+                )
             self._print(f"To check the chain's status: {typed_command('status')}")
 
 

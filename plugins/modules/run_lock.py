@@ -8,14 +8,15 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: run_lock
-short_description: Acquire or release the run lock of a member
+short_description: Acquire, renew or release the run lock of a member
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
   - The run lock prevents concurrent runs on a member. If another run holds it, the module fails and reports who holds
     it and since when.
+  - A process on the controller renews the lock every 20 seconds, until it is released or the playbook exits.
   - A stale lock is taken over automatically. A lock is stale if its run was started on this controller and that process
-    has exited, or if the SSH connection that acquired it no longer exists. A reboot of the member clears the lock.
+    has exited, if the SSH connection that last renewed it no longer exists, or after ten minutes without a renewal.
   - Acquiring the lock also cleans up after an interrupted copy of chain data. Releasing it stops the test connections
     of the Raft firewall.
   - A member that is repairing itself holds the lock too. The module waits up to four minutes for it.
@@ -40,9 +41,14 @@ options:
       - V(present) acquires the lock. V(absent) releases it if this run holds it, and does nothing otherwise.
       - V(interruptible) lets a run with O(urgent) take the lock over, and V(exclusive) ends that. Both fail if this run
         no longer holds the lock.
-      - V(backup) takes no lock, but keeps the member from repairing itself until V(absent) or for O(timeout).
+      - V(backup) takes no lock, but keeps the member from repairing itself until V(absent) or for O(timeout). It
+        is renewed, and expires, like the lock.
+      - V(renewed) fails if this run has lost the lock.
+      - V(begun) records O(changes) as unfinished, which keeps the member from repairing itself until V(finished).
+        V(reverted) ends that only for changes that this run has begun. Both do nothing while another run holds the
+        lock.
     type: str
-    choices: [present, absent, interruptible, exclusive, backup]
+    choices: [present, absent, interruptible, exclusive, backup, renewed, begun, finished, reverted]
     default: present
     version_added: 1.1.0
   unit:
@@ -75,6 +81,13 @@ options:
     type: float
     default: 86400
     version_added: 1.2.0
+  changes:
+    description: With V(begun), V(finished) or V(reverted), what is being upgraded or rotated.
+    type: list
+    elements: str
+    choices: [binary, settings, passphrase, jwt]
+    default: []
+    version_added: 1.4.0
   controller:
     description: Set by the action plugin. Do not set it yourself.
     type: dict
@@ -98,28 +111,40 @@ is_busy:
   returned: on such a failure
   type: bool
   version_added: 1.3.0
+is_lock_lost:
+  description: Whether the cause is that this run no longer holds the lock.
+  returned: on such a failure
+  type: bool
+  version_added: 1.4.0
 """
 
 import contextlib
 import os
+import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._handover.settings import busy
 from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
+from ..module_utils._system import unfinished
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.lock import (
+    abort_step,
     acquire,
     announce_backup,
     end_backup,
     is_local_controller,
+    read,
     release,
+    renew,
     set_interruptible,
 )
 from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, connection_test_unit, lock_path
 from ..module_utils._system.process import run
 from ..module_utils._system.trusted_path import join
+
+_CHANGE_STATES = ("begun", "finished", "reverted")
 
 
 def _find_conflict(unit: str, mode: str) -> str | None:
@@ -130,12 +155,25 @@ def _find_conflict(unit: str, mode: str) -> str | None:
     return busy(join(STATE_DIR, unit)) or None
 
 
+def _record_changes(params: t.Mapping[str, t.Any]) -> None:
+    marker, changes = unfinished.marker_path(params["unit"], CONFIG_DIR), params["changes"]
+    holder = read(lock_path(params["unit"], RUNTIME_DIR))
+    if params["state"] == "begun":
+        unfinished.begin(marker, changes, params["run"])
+    elif holder and not holder.get("is_repair") and holder.get("run") != params["run"]:
+        return  # that run may rely on the marker
+    elif params["state"] == "finished":
+        unfinished.finish(marker, changes)
+    else:
+        unfinished.revert(marker, changes, params["run"])
+
+
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
             "state": {
                 "type": "str",
-                "choices": ["present", "absent", "interruptible", "exclusive", "backup"],
+                "choices": ["present", "absent", "interruptible", "exclusive", "backup", "renewed", *_CHANGE_STATES],
                 "default": "present",
             },
             "unit": {"type": "str", "required": True},
@@ -144,6 +182,7 @@ def main() -> None:
             "take_over": {"type": "bool", "default": False},
             "urgent": {"type": "bool", "default": False},
             "timeout": {"type": "float", "default": 86400},
+            "changes": {"type": "list", "elements": "str", "choices": list(unfinished.CHANGES), "default": []},
             "controller": {"type": "dict", "default": {}},
         },
         supports_check_mode=True,
@@ -162,7 +201,7 @@ def main() -> None:
         module.exit_json(**result)
     try:
         if params["state"] == "backup":
-            announce_backup(path, params["run"], params["timeout"])
+            announce_backup(path, this_run, params["timeout"])
             module.exit_json(**result)
         if params["state"] == "absent":
             end_backup(path, params["run"])
@@ -170,6 +209,13 @@ def main() -> None:
                 # The Raft firewall's test connections are needed until the last member has its rules.
                 with contextlib.suppress(HaError):
                     run(["systemctl", "stop", connection_test_unit(params["unit"])])
+            module.exit_json(**result)
+        if params["state"] == "renewed":
+            if not renew(path, this_run):
+                module.fail_json(msg="This run no longer holds the run lock.", is_lock_lost=True)
+            module.exit_json(**result)
+        if params["state"] in _CHANGE_STATES:
+            _record_changes(params)
             module.exit_json(**result)
         if params["state"] != "present":
             if not set_interruptible(path, this_run, is_interruptible=params["state"] == "interruptible"):
@@ -180,6 +226,7 @@ def main() -> None:
             module.exit_json(**result)
         lock = acquire(path, this_run, over=params["take_over"], is_urgent=params["urgent"])
         if lock.mine:
+            abort_step(lock.holder)
             clean_up(join(STATE_DIR, params["unit"]), params["unit"])
         conflict = _find_conflict(params["unit"], params["mode"]) if lock.mine and params["mode"] else None
     except HaError as exc:

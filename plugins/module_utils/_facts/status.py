@@ -31,7 +31,7 @@ from .._node.flags import execution_url
 from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
-from .._system import journal, lock
+from .._system import journal, lock, unfinished
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._system.host_port import host_of, join_address
@@ -310,8 +310,10 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
             reading.read("logged_height", lambda: _read_logged_height(unit, status))
         if query.protections:
             reading.read("missing_protections", lambda: protections.find_missing(unit, run=run))
+        if query.health or query.details:
+            reading.read_many(["lock_holder", "stale_lock"], lambda: _read_lock(unit))
+            reading.read("unfinished_changes", lambda: unfinished.read_changes(unfinished.marker_path(unit)))
         if query.details:
-            reading.read("stale_lock", lambda: lock.find_stale_run(lock_path(unit)))
             reading.read("services", lambda: read_service_versions(unit, run))
             reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
     if status["mode"] == Mode.FOLLOWER:
@@ -329,6 +331,11 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
     # Run the binary only if it has responded as a node.
     if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
         reading.read("version", lambda: _read_version(status["raw"]))
+
+
+def _read_lock(unit: str) -> dict[str, t.Any]:
+    holder = lock.describe_holder(lock_path(unit))
+    return {"lock_holder": holder, "stale_lock": holder["run"] if holder and not holder["is_active"] else None}
 
 
 def _is_rebuilding(unit: str) -> bool:

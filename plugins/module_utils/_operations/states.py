@@ -333,7 +333,8 @@ def join_cluster(member: Member, check: bool) -> StateResult:
     changes += [f"restart {member.service}: {result.reason}"] if result.changed else []
     linked = link_store(member, check=check)
     warnings = [*result.warnings, *linked.warnings]
-    return StateResult([*changes, *linked.changes], returned={"restart_reason": result.reason}, warnings=warnings)
+    returned = {"restart_reason": result.reason, "transfer": result.transfer}
+    return StateResult([*changes, *linked.changes], returned=returned, warnings=warnings)
 
 
 def install_services(member: Member, check: bool) -> StateResult:
@@ -375,11 +376,9 @@ def give_up_leadership(member: Member, check: bool) -> StateResult:
     """Transfer leadership to ``successor``. On a follower nothing happens."""
     from .transfer_leadership import transfer_leadership
 
-    return StateResult(
-        [f"transfer leadership from {member.name} to {member.successor}"]
-        if transfer_leadership(member, check=check)
-        else []
-    )
+    result = transfer_leadership(member, check=check)
+    changes = [f"transfer leadership from {member.name} to {member.successor}"] if result.changed else []
+    return StateResult(changes, returned={"transfer": result.times})
 
 
 def check_leading(member: Member, _check: bool) -> StateResult:
@@ -488,6 +487,7 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     from .._system.files import remove_files
     from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
     from .._system.trusted_path import join
+    from .._system.unfinished import marker_path
     from .leave import leave
 
     remains = leave(member, check=check)
@@ -497,7 +497,7 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     done = StateResult([]) if member.role == "joiner" else restore_original_unit(member, check)
     # They contain secrets, and the next migration records the configuration anew.
     names = () if member.keep_staged and not remains else (APPLIED_CONFIG, ORIGINAL_CONFIG)
-    records = [join(member.state, name) for name in names]
+    records = [*(join(member.state, name) for name in names), marker_path(member.unit, member.config_dir)]
     records = [path for path in records if os.path.exists(path)] if check else remove_files(records)
     return done._replace(changes=[*changes, *done.changes, *(f"remove {path}" for path in records)])
 

@@ -147,6 +147,22 @@ class _StatusRequired(t.TypedDict):
     reasons: t.Mapping[str, str]
 
 
+class LockHolder(t.TypedDict):
+    """The run that holds a member's run lock, or that has announced a backup there.
+
+    ``age_s``: since its last renewal. ``expires_in_s``: until self-repair ignores it. Both are None for the lock of a
+    release that does not renew it.
+    """
+
+    run: str
+    user: str
+    host: str
+    controller: str
+    is_active: bool
+    age_s: float | None
+    expires_in_s: float | None
+
+
 class Status(_StatusRequired, total=False):
     """A member's node, execution client and unit, as node_status_info has read them.
 
@@ -163,6 +179,8 @@ class Status(_StatusRequired, total=False):
     maintenance: Maintenance
     halt: Halt | None
     stale_lock: str | None
+    lock_holder: LockHolder | None
+    unfinished_changes: t.Mapping[str, str]
     last_error: str | None
     is_replaying: bool
     is_rebuilding: bool

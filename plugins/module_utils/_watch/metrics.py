@@ -21,9 +21,11 @@ from .._node.da_progress import included_height, submitted_height
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member
 from .._node.rpc import NodeClient
+from .._system import lock
 from .._system.daemon import VERSION
 from .._system.duties import read_failed_duties
 from .._system.errors import HaError, printable
+from .._system.paths import lock_path
 from .._system.service_names import DA_MONITOR, DAEMONS, GUARD, WATCH
 from .leader import read_role
 from .node_memory import read_node_memory
@@ -53,6 +55,8 @@ HELP = {
     "da_balance_utia": "Balance of the account that pays for the member's submissions, in utia.",
     "da_node_usable": "With self-repair: 1 if the access test has found no problem, and the DA node has a new block.",
     "repair_slot_blocks": "With self-repair: a third of the blocks in a member's turn. All members need the same.",
+    "repair_suspended": "1 if a run, a backup, or an unfinished rotation or upgrade keeps self-repair from acting.",
+    "run_lock_age_seconds": f"Time since a run last renewed its lock on this member. It expires at {lock.EXPIRY_S}.",
     "memory_anonymous_bytes": "Anonymous memory of the processes in the node's unit.",
     "memory_available_bytes": "How much more memory the node can get from the host, within its cgroup limits.",
     "raft_term": "Raft term; increases with each election.",
@@ -142,6 +146,13 @@ def render_metrics(
     def repair() -> dict[str, t.Any]:
         return {"client_transfer_term": read_backoff(config.unit).transfer_term}
 
+    def run_lock() -> dict[str, t.Any]:
+        age_s = lock.read_age_s(lock_path(config.unit))
+        return {"run_lock_age_seconds": None if age_s is None else int(age_s)}
+
+    def suspension() -> dict[str, t.Any]:
+        return {"repair_suspended": int(lock.find_suspension(lock_path(config.unit)) is not None)}
+
     def client() -> dict[str, t.Any]:
         newest = ExecutionClient(str(config.execution_rpc), timeout=_RPC_TIMEOUT_S).block(None)
         return {"client_up": 1, "client_height": newest["height"]}
@@ -155,7 +166,7 @@ def render_metrics(
     def role() -> dict[str, t.Any]:
         return {"leader": int(read_role(config) is not None)}
 
-    parts = [role, node, da, da_access, memory, raft, guard, guard_raft_log, proxy, repair]
+    parts = [role, node, da, da_access, memory, raft, guard, guard_raft_log, proxy, repair, run_lock, suspension]
     if config.execution_rpc:
         values["client_up"] = 0
         parts.append(client)

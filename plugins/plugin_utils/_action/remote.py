@@ -2,12 +2,14 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Run modules from action plugins so that their arguments and results reach no log and no disk."""
+"""Run modules from action plugins: without arguments or results in a log or on a disk, and under the run lock."""
 
 from __future__ import annotations
 
 import contextlib
 import gc
+import json
+import shlex
 import typing as t
 from collections.abc import Iterator, Mapping
 
@@ -15,11 +17,16 @@ from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 from ansible.plugins.action import ActionBase
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._system.paths import lock_path
 from .._config.dependencies import member_settings
 from .._findings.typed_command import resolve_commands
 from .._run.chain import Cluster
 from .._run.registered import Result
 from .._run.run import Run
+from . import leases
+
+_STATES_WITHOUT_LOCK = ("read", "inspected", "probed", "closed", "reopened")
+"""These only read, or end what this run has started: the server of a copy, or a drain."""
 
 
 @contextlib.contextmanager
@@ -93,8 +100,14 @@ def send(
     task_vars: Mapping[str, t.Any] | None,
     module_name: str = "",
 ) -> dict[str, t.Any]:
-    """Run a module of the collection, by default the task's own, on the task's host."""
+    """Run a module of the collection, by default the task's own, on the task's host.
+
+    If the run has lost its lock, a module that can change the host fails without being run.
+    """
     name = (module_name or str(action._task.action)).rpartition(".")[2]
+    is_change = not name.endswith("_info") and module_args.get("state") not in _STATES_WITHOUT_LOCK
+    if is_change and name != "run_lock" and (failure := check_lock(action, task_vars or {})):
+        return failure
     # Ansible parses all of a module's imports at its first call. A quarter of that time is garbage collection.
     gc.disable()
     try:
@@ -112,6 +125,35 @@ def send(
     return result
 
 
+def target_of(action: ActionBase, task_vars: Mapping[str, t.Any]) -> str:
+    return str(action._task.delegate_to or task_vars.get("inventory_hostname"))
+
+
+def check_lock(action: ActionBase, task_vars: Mapping[str, t.Any]) -> dict[str, t.Any] | None:
+    """Return the result of a task that may not change its host, because the run has lost its lock on any member.
+
+    The tasks of an automatic rollback or revert have the variable ``lock_may_be_lost``.
+    """
+    lease = leases.find_lock(target_of(action, task_vars))
+    if not lease or action._task.check_mode or task_vars.get("lock_may_be_lost"):
+        return None
+    # The last renewal may be older than a take-over. This costs a tenth of a module.
+    own_record = f'"controller": {json.dumps(lease.arguments["controller"]["id"])}'
+    search = shlex.join(["grep", "-qF", own_record, lock_path(lease.arguments["unit"])])
+    if action._low_level_execute_command(search, sudoable=False)["rc"]:
+        answer = lease.renew(lambda _lease: send_renewal(action, lease, task_vars))
+        if answer.get("failed") and not lease.is_lost:
+            return {"failed": True, "msg": f"The run lock cannot be renewed: {answer.get('msg')}"}
+    if problem := leases.find_problem(lease.run):
+        return {"failed": True, "msg": problem, "is_lock_lost": True}
+    return None
+
+
+def send_renewal(action: ActionBase, lease: leases.Lease, task_vars: Mapping[str, t.Any]) -> dict[str, t.Any]:
+    with _no_log(action, True):  # or the host would log each one
+        return send(action, module_name="run_lock", module_args=lease.arguments, task_vars=task_vars)
+
+
 def execute(
     action: ActionBase,
     *,
@@ -124,6 +166,15 @@ def execute(
     if problem:
         raise AnsibleActionFail(problem)
     return send(action, module_args=module_args, task_vars=task_vars, module_name=module_name)
+
+
+class ModuleUnderLock(ActionBase):
+    """The action of a module that needs nothing from the controller but the check of the run lock."""
+
+    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
+        result: dict[str, t.Any] = super().run(tmp, task_vars)
+        result.update(send(self, module_args=self._task.args, task_vars=task_vars))
+        return result
 
 
 class ModuleWithSecrets(ActionBase):

@@ -15,7 +15,7 @@ from .._config.dependencies import block_timeout_s
 from .._config.timings import max_rtt_ms
 from .._findings.typed_command import typed_command
 from .._operations import rotation
-from .._operations.revert import rollout_error
+from .._operations.revert import rollout_changes, rollout_error
 from .._operations.upgrade import binary_test_host
 from .._plan.copy_stop import plan_seed_stop
 from .._preflight import probed_ports
@@ -102,6 +102,7 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "is_halted": is_chain_halted,
     "in_maintenance": in_maintenance,
     "rollout_error": rollout_error,
+    "rollout_changes": rollout_changes,
     "binary_test_host": binary_test_host,
     "client_parts": list_parts,
     "watch_port": lambda run: run.settings.get("evnode_watch_port"),
@@ -119,5 +120,6 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "height_before_restart": height_before_restart,
     "jwt_rotation_order": rotation.jwt_rotation_order,
     "passphrase_rotation_hosts": rotation.passphrase_rotation_hosts,
+    "is_rotation_reverted": rotation.is_rotation_reverted,
     "secret_warnings": rotation.secret_warnings,
 }

@@ -34,6 +34,7 @@ from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Produ
 from .protections import protection_reasons
 from .reach import answer_reasons, build_successor_rule, port_reasons
 from .remedies import adapt_remedy
+from .run_lock import lock_reasons, unfinished_reasons
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
@@ -115,16 +116,6 @@ def differing_binaries(_run: Run, statuses: Mapping[str, Status], _producer: str
         yield Finding("binary-differs", NOTICE, ALL, message, remedy, command="restart")
 
 
-def stale_locks(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
-    runs = {name: holder for name, status in statuses.items() if (holder := status.get("stale_lock"))}
-    if runs and run.settings.get("evnode_self_repair"):
-        message = (
-            f"Self-repair is suspended on {', '.join(runs)}: run {max(runs.values())} holds the run lock, and its "
-            "controller is not connected."
-        )
-        yield Finding("stale-run-lock", NOTICE, ALL, message, "If that run was interrupted, run its playbook again.")
-
-
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     backup_jobs,
@@ -132,7 +123,8 @@ SOURCES: tuple[Source, ...] = (
     low_disks,
     short_retention,
     differing_binaries,
-    stale_locks,
+    lock_reasons,
+    unfinished_reasons,
     protection_reasons,
     health_reasons,
     config_reasons,

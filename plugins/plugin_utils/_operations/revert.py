@@ -9,6 +9,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._system.errors import HaError
+from .._config.da_polling import has_new_binary
 from .._config.snapshot import DA_POLLING
 from .._run.registered import Result
 from .._run.run import Run
@@ -30,6 +31,14 @@ class Revert(t.TypedDict):
     order: Verbatim[t.Sequence[str]]
 
 
+class RolloutChanges(t.TypedDict):
+    """Which of ``settings`` and ``binary`` a rollout marks as unfinished, and which its end or its revert clears."""
+
+    begun: list[str]
+    finished: list[str]
+    reverted: list[str]
+
+
 def _errors(run: Run, variable: Result) -> dict[str, str]:
     results = run.results.by_member(variable).items()
     return {name: str(result.get("msg")).rstrip(".") for name, result in results if result and result.get("failed")}
@@ -40,11 +49,38 @@ def rollout_error(run: Run) -> str:
     return next((error for variable in _STEPS for error in _errors(run, variable).values()), "")
 
 
+def _has_only_lost_the_lock(run: Run) -> bool:
+    """That says nothing against the change, and another run may be continuing it."""
+    results = [result for variable in _STEPS for result in run.results.by_member(variable).values()]
+    failures = [result for result in results if result and result.get("failed")]
+    return bool(failures) and all(result.get("is_lock_lost") for result in failures)
+
+
+def rollout_changes(run: Run) -> RolloutChanges:
+    upgrade, plan = run.result(Result.RESTART_UPGRADE), run.result(Result.RESTART_ORDERED)
+    scope = run.result(Result.RESTART_SCOPE)
+    changes: RolloutChanges = {"begun": [], "finished": ["settings"], "reverted": ["settings"]}
+    # These members can be reverted, which must not coincide with a self-repair even if the lock is lost.
+    if plan["changed_members"] or scope["frozen"]:
+        changes["begun"].append("settings")
+    if upgrade and upgrade["due"]:
+        changes["begun"].append("binary")
+        if not any(has_new_binary(run, name) for name in upgrade["due"]):
+            changes["reverted"].append("binary")
+    if upgrade and {*upgrade["due"], *upgrade["upgraded"]} == set(run.names):
+        changes["finished"].append("binary")
+    if _has_only_lost_the_lock(run):
+        changes["reverted"] = []
+    return changes
+
+
 def plan_revert(run: Run) -> Revert:
     """Return the members to which this run has given new settings, the last and probably broken one first.
 
     Members that were written together had stopped the chain with their previous settings, so they keep the new ones.
     """
+    if _has_only_lost_the_lock(run):
+        return {"error": rollout_error(run), "order": []}
     plan, written = run.result(Result.RESTART_ORDERED), run.results.parts(Result.NODE_CONFIG_WRITTEN, "modes")
     changed = {*plan["changed_members"], *run.result(Result.RESTART_SCOPE)["frozen"]} - set(plan["written_first"])
     order = [name for name in reversed(plan["order"]) if name in changed and written[name]]
@@ -62,7 +98,7 @@ def report_revert(run: Run) -> None:
     changes = list(dict.fromkeys(change for name in changed if name in states for change in states[name]["changes"]))
     if run.result(Result.RESTART_UPGRADE):  # polling follows the binary
         changes = [change for change in changes if not change.startswith(DA_POLLING)]
-    if changes:
+    if changes and not _has_only_lost_the_lock(run):
         lines.append(f"Check these changes in the inventory: {'; '.join(changes)}.")
     for name in revert["order"]:
         if name in failed:

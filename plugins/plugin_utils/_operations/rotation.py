@@ -57,3 +57,10 @@ def secret_warnings(run: Run, reading: Result = Result.SECRETS_COMPARED) -> list
             f"To install one secret on all members, run {_ROTATE_JWT}"
         )
     return warnings
+
+
+def is_rotation_reverted(run: Run) -> bool:
+    """Return whether a failed rotation has left every member with the same work as before it."""
+    remaining = run.results.parts(Result.ROTATE_RECHECKED, "changes")
+    checks = (Result.ROTATE_PASSPHRASE_CHECK, Result.ROTATE_JWT_CHECK)
+    return any(remaining.values()) and any(remaining == run.results.parts(check, "changes") for check in checks)

@@ -74,6 +74,7 @@ class Result(enum.Enum):
     ROLLBACK_STATUS = "rollback_status"
     ROTATE_JWT_CHECK = "rotate_jwt_check"
     ROTATE_PASSPHRASE_CHECK = "rotate_passphrase_check"
+    ROTATE_RECHECKED = "rotate_rechecked"
     ROTATE_STATUS = "rotate_status"
     SECRETS_COMPARED = "secrets_compared"
     SECRETS_READ = "secrets_read"

@@ -6,6 +6,6 @@
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
   register: lock_marked
-  # A member that has no part in the copy may be rebooted meanwhile, which clears its lock.
+  # A member that has no part in the copy may be rebooting, and has no lock until the next renewal.
   failed_when: lock_is_required and lock_marked is failed
   ignore_unreachable: "{{ not lock_is_required }}"

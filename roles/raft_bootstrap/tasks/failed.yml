@@ -15,6 +15,8 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.rollback
     tasks_from: after_cutover.yml
+  vars:
+    lock_may_be_lost: true
   when: raft_bootstrap_outcome.verdict == 'unhealthy'
 
 - name: Report the failure

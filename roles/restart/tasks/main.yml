@@ -109,6 +109,16 @@
   run_once: true
   when: ansible_check_mode or restart_ordered.order | length > 0
 
+- name: Suspend self-repair until the change is finished or reverted
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: change.yml
+    rolespec_validate: false
+  vars:
+    lock_change_state: begun
+    lock_changes: "{{ restart_changes.begun }}"
+  when: restart_changes.begun | length > 0 and not ansible_check_mode
+
 - name: Write the configuration of members that need no restart or have no quorum
   ansible.builtin.include_tasks:
     file: write.yml
@@ -146,6 +156,8 @@
 - name: Revert the changed members after a failure
   ansible.builtin.include_tasks:
     file: revert.yml
+  vars:
+    lock_may_be_lost: true
   when: restart_error | length > 0
 
 - name: Delete the previous binary
@@ -154,6 +166,16 @@
     program_sha256: "{{ restart_sha256 }}"
   timeout: 300
   when: restart_completes
+
+- name: End the suspension of self-repair
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: change.yml
+    rolespec_validate: false
+  vars:
+    lock_change_state: finished
+    lock_changes: "{{ restart_changes.finished }}"
+  when: not ansible_check_mode
 
 # A member that this run has not restarted may still be the leader, with a long lease.
 - name: Apply the final Raft timeouts after all nodes have restarted

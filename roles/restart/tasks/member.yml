@@ -38,6 +38,11 @@
     - name: Reboot the host and wait until the member is in sync
       when: restart_reboots and restart_joined is not failed
       block:
+        - name: Check that the run still holds the lock
+          evnode.sequencer_ha.run_lock:
+            state: renewed
+            unit: "{{ evnode_unit }}"
+            run: "{{ discovery_chain.run }}"
         - name: Reboot the host
           ansible.builtin.reboot:
             boot_time_command: systemctl show --property=UserspaceTimestamp # in a container, the kernel's boot id stays the same

@@ -41,6 +41,16 @@
       loop_control:
         loop_var: restart_member
 
+- name: End the suspension of self-repair
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: change.yml
+    rolespec_validate: false
+  vars:
+    lock_change_state: reverted
+    lock_changes: "{{ restart_changes.reverted }}"
+  when: restart_changes.reverted | length > 0
+
 - name: Report the failure
   evnode.sequencer_ha.decide:
     about: report_revert

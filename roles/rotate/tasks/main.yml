@@ -96,10 +96,30 @@
     file: passphrase.yml
   when: rotate_rekeyed | length > 0 and not ansible_check_mode
 
+- name: End the suspension of self-repair for the passphrase
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: change.yml
+    rolespec_validate: false
+  vars:
+    lock_change_state: finished
+    lock_changes: [passphrase]
+  when: rotate_passphrase and not ansible_check_mode
+
 - name: Rotate the JWT secret
   ansible.builtin.include_tasks:
     file: jwt.yml
   when: rotate_restarted | length > 0 and not ansible_check_mode
+
+- name: End the suspension of self-repair for the JWT secret
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: change.yml
+    rolespec_validate: false
+  vars:
+    lock_change_state: finished
+    lock_changes: [jwt]
+  when: rotate_jwt and not ansible_check_mode
 
 - name: Report the result of the rotation
   ansible.builtin.debug:

@@ -75,4 +75,5 @@ def synced_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str,
         "node_status_info": readings,
         "member": {"changed": True},
         "secret_rotation": {},
+        "run_lock": {},
     }

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from .runs import role, synced_members
-from .stub_modules import run_with_stubs
+from .stub_modules import StubbedRun, run_with_stubs
 
 
 def rollout(**settings: Any) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -22,6 +22,11 @@ def rollout(**settings: Any) -> tuple[dict[str, Any], dict[str, Any]]:
     hosts["node-1"]["discovery_self"] = {"material": material}
     answers.update(rtt_info={"rtt": []}, da_info={}, member_config={"long_timeouts": False})
     return hosts, answers
+
+
+def marks(run: StubbedRun) -> list[tuple[str, list[str]]]:
+    calls = [call.arguments for call in run.calls if call.module == "run_lock" and call.host == "node-1"]
+    return [(arguments["state"], arguments["changes"]) for arguments in calls]
 
 
 @pytest.mark.parametrize("boots", [True, False])
@@ -85,6 +90,18 @@ def test_a_canary_that_cannot_lead_is_reverted_and_ends_the_rollout(tmp_path: Pa
     writes = [(call.host, call.arguments["previous"]) for call in run.calls if "previous" in call.arguments]
     assert writes == [(canary, False), (canary, True)]
     assert f"{canary} runs with its previous settings again." in run.shown
+    assert marks(run) == [("begun", ["settings"]), ("reverted", ["settings"])]
+
+
+def test_a_lost_lock_ends_the_rollout_without_a_revert(tmp_path: Path) -> None:
+    hosts, answers = rollout()
+    answers["member_config"].update(restart_reason="a setting changed", modes=["raft"])
+    lost = {"failed": True, "msg": "the lock is lost", "is_lock_lost": True}
+    answers["member"] = {"restart_reason": "a setting changed", "state=joined": lost}
+    checked = {"node_config_checked": {"lines": [], "states": {name: {"changes": ["a: 1 -> 2"]} for name in hosts}}}
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "-e", json.dumps(checked), code=2)
+    assert len(run.of("member", "joined")) == 1
+    assert marks(run) == [("begun", ["settings"])]
 
 
 def upgrade(tmp_path: Path, **settings: Any) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -105,6 +122,8 @@ def test_the_old_leader_and_the_old_binaries_stay_until_the_guards_pass(tmp_path
     states = [state for call in run.calls if (state := call.arguments.get("state")) in expected]
     assert states == (expected if is_guarded else expected[:6])
     assert ("evnode_program=file:///old" in run.shown) is not is_guarded
+    ended = ("finished", ["settings", "binary"]) if is_guarded else ("reverted", ["settings"])
+    assert marks(run) == [("begun", ["binary"]), ended]
 
 
 def test_a_local_binary_must_have_the_stated_checksum(tmp_path: Path) -> None:

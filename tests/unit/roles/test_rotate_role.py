@@ -23,6 +23,8 @@ def test_the_jwt_secret_is_rotated_on_a_broken_member_first_and_on_the_leader_la
     run = run_with_stubs(tmp_path, [role("rotate")], hosts, answers)
     restarts = [call.host for call in run.calls if "intake_ports" in call.arguments]
     assert restarts == ["node-3", "node-2", "node-1"]
+    marks = [call.arguments["state"] for call in run.calls if (call.module, call.host) == ("run_lock", "node-1")]
+    assert marks == ["begun", "finished"]
 
 
 @pytest.mark.parametrize("unit", ["reth", None])
@@ -65,3 +67,16 @@ def test_incomplete_requests_are_refused(tmp_path: Path, arguments: tuple[str, .
     shown = " ".join(play(tmp_path, [request], {"node-1": {}}, *arguments, code=2).split())
     assert error in shown
     assert "canary" not in shown
+
+
+@pytest.mark.parametrize("rotated", [[], ["node-2"]])
+def test_a_failed_rotation_is_reverted_only_if_no_member_has_the_new_secret(tmp_path: Path, rotated: list[str]) -> None:
+    hosts, answers = synced_members(leader="node-1", evnode_new_jwt_secret_file="new", evnode_execution_service="geth")
+    hosts["node-1"]["discovery_chain"]["execution_rpc"] = dict.fromkeys(hosts, "http://127.0.0.1:8545")
+    for host in hosts.values():
+        host.update(rotate_jwt_check={"changes": ["write"]}, rotate_result={"msg": "geth rejects it"})
+    answers["secret_rotation"] = {name: {"changes": [] if name in rotated else ["write"]} for name in hosts}
+    failed = role("rotate", "failed", rotate_secret="jwt", rotate_member="node-3")
+    run = run_with_stubs(tmp_path, [failed], hosts, answers, code=2)
+    assert len(run.of("run_lock", "reverted")) == (0 if rotated else 3)
+    assert "geth rejects it" in run.shown

@@ -91,3 +91,18 @@ def test_only_an_urgent_run_takes_the_lock_and_only_from_a_copy(lock, run_module
     assert succeeds("backup", state="interruptible") and succeeds("rollback", urgent=True)
     assert not succeeds("outage", urgent=True)
     assert succeeds("rollback", state="absent") and not succeeds("backup", state="exclusive")
+
+
+def test_a_run_that_has_lost_the_lock_leaves_the_new_holders_marker(lock, run_module, tmp_path):
+    def call(run, state, **options):
+        return run_module(run_lock, {"unit": "ev-node", "run": run, "state": state, "changes": ["binary"], **options})
+
+    marker = tmp_path / "CONFIG_DIR" / "ev-node" / "unfinished.json"
+    call("first", "present")
+    call("first", "begun")
+    call("second", "present", take_over=True)
+    assert call("first", "renewed")["is_lock_lost"]
+    call("first", "reverted")
+    assert marker.exists()
+    call("second", "finished")
+    assert not marker.exists()

@@ -15,7 +15,12 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import backoff, repair_unit, request
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import (
+    backoff,
+    repair_unit,
+    request,
+    turns,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.config import MonitorConfig
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import mode
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import lock
@@ -33,9 +38,15 @@ class Host(FakeCluster):
         self.steps: list[str] = []
         self.during_drain: t.Callable[[], object] = lambda: None
         self.untested_change: str | None = None
+        self.successor, self.drain_budget_s = "", 0.0
+
+    def begin_transfer(self, member: t.Any, *_rest: object) -> Host:
+        self.successor = member.successor
+        return self
 
     @contextlib.contextmanager
-    def drain(self, *_arguments: object, clock: FakeClock) -> t.Iterator[None]:
+    def drain(self, _drain: object, *, max_wait_s: float) -> t.Iterator[None]:
+        self.drain_budget_s = max_wait_s
         self.steps.append("close")
         self.during_drain()
         try:
@@ -43,12 +54,10 @@ class Host(FakeCluster):
         finally:
             self.steps.append("open")
 
-    def elect(
-        self, member: t.Any, *_rest: object, max_wait_s: float, last_check: t.Any, skips_slow_blocks: bool
-    ) -> None:
+    def elect_successor(self, *, max_wait_s: float, last_check: t.Any, skips_slow_blocks: bool) -> None:
         self.clock.sleep(max_wait_s)
         last_check()
-        self.steps.append(f"elect {member.successor}" + " after a fast block" * skips_slow_blocks)
+        self.steps.append(f"elect {self.successor}" + " after a fast block" * skips_slow_blocks)
 
     def restart(self, _service: str) -> None:
         self.steps.append("restart" if lock.read(self.lock).get("is_repair") else "restart without the lock")
@@ -76,8 +85,7 @@ def host(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock, tmp_path: Path)
         "NodeClient": lambda _address: fake,
         "read_cluster": fake.read,
         "plan_drain": lambda *_arguments, stops_client: None,
-        "drain_clients": fake.drain,
-        "elect_successor": fake.elect,
+        "Transfer": fake.begin_transfer,
         "systemd": types.SimpleNamespace(reset_failed=lambda _service: None, restart=fake.restart),
     }.items():
         monkeypatch.setattr(repair_unit, name, replacement)
@@ -98,6 +106,7 @@ def test_a_leader_drains_and_hands_over_before_its_restart(host: Host) -> None:
     host.leader = "node-2"
     assert host.handle() == [], "a leader is never just restarted"
     assert host.handle(successor="node-3") == ["close", "elect node-3", "restart", "open"]
+    assert 0 < host.drain_budget_s < 2 * turns.SLOT_S, "the wait with open ports counts towards the turn"
 
 
 def test_an_evm_leader_avoids_an_abandoned_block(host: Host) -> None:
@@ -132,17 +141,17 @@ def test_root_checks_the_conditions_itself(host: Host, reason: str) -> None:
     if reason == "run":
         Path(host.lock).write_text(json.dumps({**RUN, "connection": "192.0.2.1 1 192.0.2.2 22"}))
     if reason == "backup":
-        lock.announce_backup(host.lock, "a-run", 3600)
+        lock.announce_backup(host.lock, {"run": "a-run"}, 3600)
     assert host.handle(None if reason == "off" else CONFIG) == []
 
 
 def test_a_backup_ends_with_its_run_or_its_timeout(host: Host) -> None:
-    lock.announce_backup(host.lock, "a-run", 3600)
+    lock.announce_backup(host.lock, {"run": "a-run"}, 3600)
     lock.end_backup(host.lock, "another-run")
     assert host.handle() == []
     lock.end_backup(host.lock, "a-run")
     assert host.handle() == ["restart"]
-    lock.announce_backup(host.lock, "a-run", 0)
+    lock.announce_backup(host.lock, {"run": "a-run"}, 0)
     host.clock.sleep(CYCLE_S)
     assert host.handle() == ["restart"]
 
@@ -194,6 +203,7 @@ def test_a_leader_whose_clients_get_no_answer_needs_no_turn_and_records_the_tran
     assert host.handle(cause=request.UNSERVED, successor="node-3") == []
     assert host.handle(cause=request.UNSERVED, successor="node-1") == ["close", "elect node-1", "restart", "open"]
     assert backoff.read_backoff("chain").transfer_term == 5
+    assert host.drain_budget_s == 0
 
 
 @pytest.mark.parametrize(("seconds", "cause"), [(30, request.FROZEN), (60, request.UNSERVED)])

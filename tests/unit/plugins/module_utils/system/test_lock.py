@@ -6,10 +6,16 @@ from __future__ import annotations
 
 import fcntl
 import json
+import os
+import shutil
+import stat
+import subprocess
+import sys
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import lock
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import lock, unfinished
+from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.conftest import write_process
 
 OURS = {"run": "1", "controller": "a 0 10 5", "user": "operator", "host": "desk"}
@@ -98,3 +104,129 @@ def test_waiting_for_the_guard_file_times_out(path, proc, fake_clock):
         with pytest.raises(lock.LockError, match=r"still holds .*lock.json.guard after 30 s"):
             lock.acquire(path, THEIRS, proc=str(proc), clock=fake_clock)
     assert lock.read(path)["run"] == OURS["run"]
+
+
+@pytest.fixture
+def marker(tmp_path, monkeypatch):
+    monkeypatch.setattr(unfinished, "marker_path", lambda unit: str(tmp_path / f"{unit}.json"))
+    return str(tmp_path / "ev-node.json")
+
+
+def connect_from(monkeypatch, port):
+    monkeypatch.setattr(lock, "connection_of", lambda *_arguments: f"10.0.0.2 {port} 10.0.0.1 22")
+
+
+def repairs(path, clock):
+    try:
+        with lock.hold_for_repair(path, clock=clock):
+            return True
+    except lock.LockError:
+        return False
+
+
+def test_self_repair_takes_a_lock_only_ten_minutes_after_its_last_renewal(path, proc, fake_clock, monkeypatch):
+    connect_from(monkeypatch, 1)
+    lock.acquire(path, OURS, proc=str(proc), clock=fake_clock)
+    for _renewal in range(3):
+        fake_clock.sleep(599)
+        assert not repairs(path, fake_clock)
+        assert lock.renew(path, OURS, str(proc), fake_clock)
+    fake_clock.sleep(601)
+    assert lock.describe_holder(path, str(proc), fake_clock)["expires_in_s"] == 0
+    assert repairs(path, fake_clock)
+    assert not lock.renew(path, OURS, str(proc), fake_clock)
+
+
+def test_a_lock_of_an_earlier_release_never_expires(path, proc, fake_clock):
+    os.makedirs(os.path.dirname(path), mode=0o700)
+    with open(path, "w", encoding="utf-8") as file:
+        json.dump({**THEIRS, "since": "then", "connection": "10.0.0.2 50000 10.0.0.1 22"}, file)
+    fake_clock.sleep(86400)
+    assert not repairs(path, fake_clock)
+    assert not lock.acquire(path, OURS, proc=str(proc), clock=fake_clock).mine
+    holder = lock.describe_holder(path, str(proc), fake_clock)
+    assert (holder["is_active"], holder["expires_in_s"]) == (True, None)
+
+
+def test_a_connection_that_stays_open_does_not_keep_a_dead_run_alive(path, proc, fake_clock, monkeypatch):
+    connect_from(monkeypatch, 50000)
+    lock.acquire(path, THEIRS, proc=str(proc), clock=fake_clock)
+    fake_clock.sleep(61)
+    assert not lock.describe_holder(path, str(proc), fake_clock)["is_active"]
+    assert not lock.acquire(path, OURS, proc=str(proc), clock=fake_clock).mine
+    fake_clock.sleep(540)
+    assert lock.acquire(path, OURS, proc=str(proc), clock=fake_clock).mine
+
+
+def test_a_run_without_a_persistent_connection_is_active_between_renewals(path, proc, fake_clock, monkeypatch):
+    connect_from(monkeypatch, 1)
+    lock.acquire(path, THEIRS, proc=str(proc), clock=fake_clock)
+    connect_from(monkeypatch, 2)
+    lock.renew(path, THEIRS, str(proc), fake_clock)
+    fake_clock.sleep(59)
+    assert not lock.acquire(path, OURS, proc=str(proc), clock=fake_clock).mine
+    fake_clock.sleep(2)
+    assert lock.acquire(path, OURS, proc=str(proc), clock=fake_clock).mine
+
+
+@pytest.mark.parametrize("was_taken", [False, True])
+def test_a_renewal_restores_the_lock_after_a_reboot_unless_it_had_another_holder(path, proc, was_taken):
+    lock.acquire(path, OURS, proc=str(proc))
+    shutil.rmtree(os.path.dirname(path))
+    if was_taken:
+        lock.acquire(path, THEIRS, proc=str(proc))
+        lock.release(path, THEIRS)
+    assert lock.renew(path, OURS, str(proc)) is not was_taken
+    assert lock.read(path).get("run") == (None if was_taken else OURS["run"])
+
+
+def test_the_announcement_of_a_dead_backup_expires_like_a_lock(path, proc, fake_clock):
+    lock.announce_backup(path, OURS, 86400, fake_clock)
+    fake_clock.sleep(599)
+    assert not repairs(path, fake_clock)
+    assert lock.describe_holder(path, str(proc), fake_clock)["is_active"] is False
+    fake_clock.sleep(2)
+    assert repairs(path, fake_clock)
+
+
+def test_an_unfinished_change_suspends_self_repair_without_a_lock(path, marker, fake_clock):
+    unfinished.begin(marker, ["binary"], "1")
+    unfinished.begin(marker, ["binary", "settings"], "2")
+    unfinished.revert(marker, ["binary", "settings"], "2")
+    assert lock.find_suspension(path) == "the upgrade that run 1 began is unfinished"
+    assert not repairs(path, fake_clock)
+    unfinished.finish(marker, ["binary"])
+    assert repairs(path, fake_clock)
+    assert not os.path.exists(marker)
+
+
+def test_the_watch_service_can_read_the_lock_but_not_block_it(path, proc):
+    os.makedirs(os.path.dirname(path), mode=0o700)
+    lock.acquire(path, OURS, proc=str(proc))
+    modes = [stat.S_IMODE(os.stat(each).st_mode) for each in (os.path.dirname(path), path, f"{path}.guard")]
+    assert modes == [0o711, 0o644, 0o600]
+
+
+STEP = """
+import sys, time
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import lock
+with lock.register_step(sys.argv[1], "2"):
+    try:
+        print("registered", flush=True)
+        with lock.abortable():
+            time.sleep(600)
+    except lock.LockError as exc:
+        print(exc.message, flush=True)
+"""
+
+
+def test_a_take_over_aborts_the_registered_step_and_waits_for_it(path, proc):
+    write_lock(path, THEIRS)
+    environment = {**os.environ, "PYTHONPATH": str(CHECKOUT / "collections")}
+    with subprocess.Popen([sys.executable, "-c", STEP, path], stdout=subprocess.PIPE, env=environment) as step:
+        assert step.stdout.readline() == b"registered\n"
+        lock.abort_step(lock.acquire(path, OURS, over=True, proc=str(proc)).holder)
+        assert step.poll() == 0
+        assert b"has taken over the run lock" in step.stdout.read()
+    with pytest.raises(lock.LockError, match="taken over"), lock.register_step(path, THEIRS["run"]):
+        pass

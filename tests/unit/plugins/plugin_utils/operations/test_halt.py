@@ -229,9 +229,3 @@ def test_a_member_with_another_binary_is_reported_and_not_rebuilt():
     known = {"discovery_chain": chain(hosts, "rebuild"), "rebuild_verified": {"verdicts": []}}
     assert "no member in sync has its node binary" in decide("rebuild", hosts, **known)["msg"]
     assert "node-3 cannot write" in decide("rebuild", with_facts(hosts, "node-3", **READ_ONLY), **known)["msg"]
-
-
-def test_status_reports_a_stale_lock_that_suspends_self_repair():
-    members = health.cluster(stale_lock="20260101T000000Z")
-    assert ("stale-run-lock", None) in health.findings(health.closing(members, settings={"evnode_self_repair": True}))
-    assert health.findings(health.closing(members)) == []
