@@ -28,10 +28,10 @@ from .._member.isolated_node import recorded_data_in_home
 from .._member.store import locate
 from .._node import version
 from .._store_copy import archive, checkpoint, estimate, transfer
-from .._system import disk, systemd
+from .._system import disk, lock, systemd
 from .._system.as_account import as_account
 from .._system.files import FileError, fsync_dir, make_dirs, read_bytes, write_atomic
-from .._system.paths import RUNTIME_DIR, STATE_DIR
+from .._system.paths import RUNTIME_DIR, STATE_DIR, lock_path
 from .._system.process import capped_output_file, read_capped_output
 from .._system.process import run as _run
 from .._system.service_account import service_account
@@ -135,18 +135,20 @@ def add_checkpoint(backup: Backup, stop: StopPolicy) -> float:
 
 
 def copy_halted(backup: Backup, block: HaltedBlock, *, check: bool) -> None:
-    """Copy the data of a stopped node in one pass. The node is never started."""
+    """Copy the data of a stopped node in one pass. The node is never started, but a resume aborts the copy."""
     _refuse_data_outside_the_store(backup)
     size = sum(map(estimate.measure_size, backup.stores())) - (disk.allocated_bytes(backup.partial) or 0)
     backup_files.require_space({backup.directory: size})
     if check:
         return
     with contextlib.ExitStack() as stack:
+        stack.enter_context(lock.register_step(lock_path(backup.unit, RUNTIME_DIR), backup.run))
         stack.enter_context(_staying_stopped(f"{backup.unit}.service"))
         if backup.client:
             stack.enter_context(_client_paused(backup.client, int(2 * backup.timeout)))
             stack.enter_context(_staying_stopped(backup.client.service))
-        copy_live(backup)
+        with lock.abortable():
+            copy_live(backup)
     facts = {key: value for key, value in block.items() if key != "binary_sha256"}
     facts["chain_id"] = backup.profile["chain_id"]
     write_atomic(join(backup.work_dir, "block.json"), json.dumps(facts).encode(), mode=0o600)

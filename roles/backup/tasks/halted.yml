@@ -1,10 +1,19 @@
 ---
-# Held during the whole copy, because a resume would start the node.
+# Held during the whole copy, which no run but an urgent one may disturb.
 - name: Acquire the run lock on the reachable members
   evnode.sequencer_ha.run_lock:
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
     take_over: "{{ evnode_take_over }}"
+
+- name: Let a resume abort the copy
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.lock
+    tasks_from: copy.yml
+    rolespec_validate: false
+  vars:
+    lock_state: interruptible
+    lock_is_required: true
 
 - name: Find the execution client
   ansible.builtin.import_role:

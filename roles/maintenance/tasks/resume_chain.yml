@@ -4,6 +4,7 @@
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
     take_over: "{{ evnode_take_over }}"
+    urgent: "{{ lookup('evnode.sequencer_ha.run_value', 'is_halted') }}" # aborts a backup
 
 - name: Read the new binary
   ansible.builtin.include_role:
@@ -141,6 +142,16 @@
       evnode.sequencer_ha.halt:
         state: upgrade_kept
         program_sha256: "{{ restart_sha256 }}"
+      when: evnode_program | length > 0 and maintenance_is_resumed
+
+    - name: End the suspension of self-repair after an upgrade
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.lock
+        tasks_from: change.yml
+        rolespec_validate: false
+      vars:
+        lock_change_state: finished
+        lock_changes: [binary]
       when: evnode_program | length > 0 and maintenance_is_resumed
 
     - name: Check the DA polling of the new binary

@@ -104,3 +104,14 @@ def test_every_action_that_acquires_the_lock_releases_it_on_success() -> None:
     locking = [name for name, text in parts.items() if "stage_role: lock" in text and name != "stages"]
     assert "action" in locking
     assert [name for name in locking if "tasks_from: release.yml" not in parts[name]] == []
+
+
+def test_a_resume_may_abort_the_backup_of_a_halted_chain(tmp_path: Path) -> None:
+    hosts, answers = synced_members(leader="node-1")
+    for host in hosts.values():
+        host["discovery_self"] = {"sequencer": {"mode": "raft", "active_state": "inactive"}, "halt": {"stopped": []}}
+    answers.update(halt={"failed": True, "msg": "enough"})
+    backup = run_with_stubs(tmp_path, [role("backup", "halted")], hosts, answers, code=2)
+    assert len(backup.of("run_lock", "interruptible")) == 3
+    resume = run_with_stubs(tmp_path, [role("maintenance", "resume_chain")], hosts, answers, code=2)
+    assert [call.arguments["urgent"] for call in resume.calls if call.module == "run_lock"] == [True] * 3
