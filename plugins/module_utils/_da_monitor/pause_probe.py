@@ -43,7 +43,7 @@ class PauseResult(t.NamedTuple):
 def read_result(unit: str) -> PauseResult | None:
     """Return None if there is no recent one. The node's account can write anything there."""
     with contextlib.suppress(HaError, OverflowError, TypeError, ValueError):
-        content = read_bytes(join(runtime_directory(unit), _RESULT), max_bytes=_MAX_RESULT_BYTES)
+        content = read_bytes(join(runtime_directory(unit), _RESULT), max_bytes=_MAX_RESULT_BYTES, follow_link=False)
         height, state, began_at = parse_json(content or b"")
         if 0 <= time.monotonic() - float(began_at) <= _MAX_AGE_S:
             return PauseResult(int(height), str(state), float(began_at))

@@ -30,6 +30,7 @@ from .halt import HALTED, find_halt
 from .in_sync import ABANDONED_BLOCK, CRASH_LOOP, DISK_FULL, MEMBER_SILENT, STOPPED
 from .installed import installed_reasons
 from .member import member_problem, other_hosts
+from .pending_limit import explain_pause
 from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
 from .reach import answer_reasons, build_successor_rule, port_reasons
@@ -230,6 +231,7 @@ def _collect_findings(
         *other_hosts(hosts, blocks.members, blocks.producer, typed_command()),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
+    findings = list(explain_pause(run, hosts.statuses, findings))
     findings = [adapt_remedy(run, hosts, each) for each in findings if not _follows_from_crashes(each, problems)]
     if find_other_units(hosts.statuses):
         findings = [finding for finding in findings if finding.id in (WRONG_UNIT, "unknown-setting")]

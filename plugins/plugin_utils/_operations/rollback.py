@@ -11,6 +11,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._node.lag import max_lag
+from ...module_utils._node.pending_limit import MANUAL as PENDING_LIMIT_MANUAL
 from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
@@ -28,6 +29,7 @@ from .._health.da import (
 from .._health.da_access import MANUAL as DA_MANUAL
 from .._health.da_access import access_problem
 from .._health.in_sync import rebuild_command
+from .._health.pending_limit import describe_pause
 from .._health.stranded_blocks import (
     MANUAL,
     committed_height,
@@ -131,6 +133,7 @@ def check_requested(run: Run, last_block: LastBlock) -> RollbackCheck:
         error = _describe_abandoned(cluster)
     if not error and not trust:
         error = _describe_stranded(cluster, sequencer) or _describe_crash_loop(run, cluster)
+        error = error or _describe_paused_leader(run, cluster, is_planned=is_planned)
     if refusal := error or _check_target(run, cluster, is_forced=bool(trust)):
         raise HaError(f"Cannot roll back. {refusal} Nothing was changed.")
     hanging = next((result["hanging"] for result in results.values() if (result or {}).get("hanging")), "")
@@ -175,6 +178,18 @@ def _describe_stranded(cluster: _Cluster, sequencer: str) -> str:
         f"would sign {'that height' if len(heights) == 1 else 'these heights'} again. If the cluster is electing a "
         f"leader, run the command again. Otherwise see {MANUAL} before you pass -e evnode_rollback_trust={sequencer}."
     )
+
+
+def _describe_paused_leader(run: Run, cluster: _Cluster, *, is_planned: bool) -> str:
+    """A fast chain can touch its limit for a moment before each submission, and still counts as producing."""
+    for name, status in cluster.members.items():
+        if not is_planned and status["leader"] and (pause := describe_pause(run, status, run.profiles.get(name))):
+            loss = "" if name == run.sequencer else f", and the transactions in the queue of {name} would be lost"
+            return (
+                f"{name} {pause}. The single sequencer would need the DA layer too{loss}. Restore the DA node first, "
+                f"see {PENDING_LIMIT_MANUAL}. To roll back anyway, pass -e evnode_rollback_trust={run.sequencer}."
+            )
+    return ""
 
 
 def _find_abandoned(cluster: _Cluster) -> list[str]:

@@ -3,6 +3,7 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 1
+    da: "{{ raft_bootstrap_outcome is not defined }}"
     compare: "{{ 20 if raft_bootstrap_outcome is not defined else 0 }}" # beyond what the watch service has compared
     # A healthy leader logs each block before it stores it, and a failover takes several seconds.
     store_timeout: "{{ [[5 * evnode_node.block_time_s | default(1, true), 10] | max, 120] | min if raft_bootstrap_outcome is not defined else 0 }}"

@@ -119,7 +119,6 @@ BY_AN_ACTION = {
     "member.files",
     "member.run_key",
     "member.self_repair",
-    "member.name",
     "member.run",
     "member.environment",
     "member_client.node",

@@ -30,6 +30,29 @@ def test_a_follower_with_a_revoked_token_degrades_the_cluster() -> None:
     assert "The DA node at da:26658 rejects da.auth_token (HTTP 401)" in result["lines"][0]
 
 
+LIMITED = {"evnode_config_overrides": {"node.max_pending_headers_and_data": 50}}
+AT_LIMIT = {**STALLED, "submitted": 470, "included": 470}
+DOWN = {"result": "unreachable", "node": "da:26658", "reason": "connection refused"}
+
+
+@pytest.mark.parametrize("access", [DOWN, {"result": "ok", "node": "da:26658"}])
+def test_a_pause_at_the_pending_limit_is_one_finding(access: dict[str, str]) -> None:
+    result = closing(cluster(age_s=90, da={**AT_LIMIT, "access": access}), settings=LIMITED)
+    assert (result["health"]["state"], findings(result)) == ("down", [("production-paused", "node-1")])
+    assert "node.max_pending_headers_and_data is 50" in result["lines"][0] and "da:26658" in result["lines"][0]
+
+
+def test_a_pause_does_not_hide_another_da_node() -> None:
+    members = cluster(age_s=90, da={**AT_LIMIT, "access": DOWN})
+    members["node-3"] = member("node-3", age_s=90, da={**AT_LIMIT, "access": {**DOWN, "node": "other:1"}})
+    assert findings(closing(members, settings=LIMITED))[1:] == [("da-unreachable", "node-3")]
+
+
+def test_a_leader_below_its_pending_limit_has_not_paused() -> None:
+    result = closing(cluster(age_s=90, da={**AT_LIMIT, "submitted": 471}), settings=LIMITED)
+    assert findings(result)[0] == ("no-block", "node-1")
+
+
 def test_a_single_sequencer_that_does_not_publish_is_degraded() -> None:
     assert findings(closing(single(da=STALLED), "rollback")) == [("da-not-publishing", "node-1")]
 

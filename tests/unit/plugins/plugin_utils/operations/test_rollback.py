@@ -145,13 +145,18 @@ def left(height: int, logged: int | None) -> Reading:
 
 
 def check(
-    *readings: Reading, trust: str = "", chain: Reading | None = None, last_block: int = 0, **variables: t.Any
+    *readings: Reading,
+    trust: str = "",
+    chain: Reading | None = None,
+    last_block: int = 0,
+    settings: Reading | None = None,
+    **variables: t.Any,
 ) -> dict[str, t.Any]:
     """Return the decision about a cluster with one reading per member. The first is the sequencer's host."""
     groups = members(len(readings))
     names = groups["evnode_members"]
     hosts: dict[str, Reading] = {
-        name: {"rollback_status": reading, "evnode_rollback_trust": trust}
+        name: {"rollback_status": reading, "evnode_rollback_trust": trust, **(settings or {})}
         for name, reading in zip(names, readings, strict=True)
     }
     if last_block:
@@ -172,6 +177,18 @@ def stranded(blocks: str, heights: str = "these heights") -> dict[str, str]:
         "see docs/troubleshoot/outage.md#blocks-missing-from-every-store before you pass -e "
         "evnode_rollback_trust=node-1. Nothing was changed."
     }
+
+
+@pytest.mark.parametrize(("leader", "loses"), [(0, False), (1, True)])
+def test_only_a_forced_rollback_ends_a_pause_at_the_pending_limit(leader: int, loses: bool) -> None:
+    limit = {"evnode_config_overrides": {"node.max_pending_headers_and_data": 10}}
+    paused = {"da": {"height": 20, "submitted": 10}, "read_at": 1000.0}
+    readings = [running(20, 20, leader=number == leader, **paused) for number in range(3)]
+    refusal = check(*readings, settings=limit)["refused"]
+    assert "has paused after block 20" in refusal and ("queue of node-2 would be lost" in refusal) is loses
+    assert "refused" not in check(*readings, trust="node-1", settings=limit) | check_after_cutover(
+        *readings, settings=limit
+    )
 
 
 def test_single_sequencer_has_nothing_to_roll_back() -> None:
