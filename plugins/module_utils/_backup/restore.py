@@ -17,6 +17,7 @@ import os
 import subprocess
 import typing as t
 
+from .._clients.closed_ports import open_ports
 from .._facts.da import request_unprivileged
 from .._member import incomplete_copy, mode
 from .._member.pause import start_client
@@ -37,6 +38,7 @@ from .._system.wait import wait_until
 from .._types.mode import Mode
 from . import full_nodes, published, verify
 from .manifest import DATA, BackupError
+from .restore_clients import refuse_clients
 from .restore_plan import COPIED, DONE, REBOOTED, Plan, locked, write_record
 
 if t.TYPE_CHECKING:
@@ -130,14 +132,16 @@ def start_full_node(plan: Plan) -> bool:
         changes = [*states.install_unit(member, False).changes]
         changed = mode.switch(plan.config_dir, member.unit, "follower", state_dir=plan.state_dir).changed
         _store(plan).relink()
-        if plan.execution_client:
-            start_client(plan.execution_client)
+        with refuse_clients(plan):
+            if plan.execution_client:
+                start_client(plan.execution_client)
+            systemd.reset_failed(member.service)
+            changes += states.run_as_follower(member, False).changes
+            _wait_for_height(plan, max(plan.height, 1), "load the restored blocks")
+        # Only now, so that its ports are closed after a reboot too.
         if systemd.show(member.service, ["UnitFileState"]).get("UnitFileState") != "enabled":
             systemd.enable(member.service)
             changed = True
-        systemd.reset_failed(member.service)
-        changes += states.run_as_follower(member, False).changes
-        _wait_for_height(plan, max(plan.height, 1), "load the restored blocks")
     return changed or bool(changes)
 
 
@@ -220,6 +224,7 @@ def start_sequencer(plan: Plan, height: int) -> tuple[bool, int]:
         if mode.restart_reason(plan.config_dir, member.unit, "single"):
             systemd.restart(member.service)
         _wait_for_height(plan, record.confirmed_height + 1, "produce a block")
+        open_ports(member, check=False)
         write_record(plan, record._replace(phase=DONE))
     return True, record.confirmed_height
 

@@ -60,6 +60,8 @@ class Plan(t.NamedTuple):
     config_dir: TrustedPath = CONFIG_DIR
     state_dir: TrustedPath = STATE_DIR
     is_binary_name_confirmed: bool = False
+    node_ports: Sequence[int] | None = None
+    """The ports of ev-node itself, if its clients have to be refused until it produces blocks."""
     ignored_headers: Sequence[tuple[int, int]] = ()
 
     @property

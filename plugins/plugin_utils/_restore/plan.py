@@ -24,7 +24,7 @@ from ...module_utils._system import unit_file, unit_writer
 from ...module_utils._system.host_port import host_of
 from ...module_utils._system.json_text import parse_json
 from ...module_utils._system.paths import CONFIG_DIR, MARK
-from ...module_utils._types.profile import Profile
+from ...module_utils._types.profile import Profile, SettingFacts
 from .._config import effective, member_files, signer_file
 from .._config.backup_config import GENESIS, SIGNER, VARIABLES, file_names, variable_files
 from .._config.desired import carried_overrides
@@ -33,6 +33,7 @@ from .._config.secret_files import SecretFile, secret_files
 from .._config.snapshot import APPLICATION_FLAGS, Snapshot
 from .._config.sources import inventory_inputs
 from .._run.run import Run, cluster_suffix
+from .._run.running_nodes import instrumentation_ports
 from . import gate, tampering
 from .source import Source, confirmed_overrides
 
@@ -104,9 +105,19 @@ def build_restore(run: Run, source: Source) -> Restore:
         timeout=run.settings.get("evnode_health_timeout") + node["longest_interval_s"],
         copy_timeout=min(run.settings.get("evnode_copy_timeout") or _MAX_COPY_TIMEOUT_S, _MAX_COPY_TIMEOUT_S),
         is_binary_name_confirmed=_is_binary_name_confirmed(run, node),
+        node_ports=_list_node_ports(settings) if run.settings.get("evnode_client_proxy") else None,
         ignored_headers=list(gate.read_ignored_headers(run).values()),
     )
     return Restore(plan, files, _root_paths(source, overrides), signer_address, int(manifest.get("halt_height") or 0))
+
+
+def _list_node_ports(settings: Mapping[str, object]) -> list[int]:
+    in_effect = effective.effective({}, settings)
+    own = {effective.port_of(str(in_effect[key].value), key) for key in ("rpc.address", "p2p.listen_address")}
+    facts: dict[str, SettingFacts] = {
+        key: {"value": each.value, "origin": each.origin} for key, each in in_effect.items()
+    }
+    return sorted(own | instrumentation_ports(facts))
 
 
 def _unit_variables(node: Profile, contents: Mapping[str, bytes]) -> dict[str, str]:
