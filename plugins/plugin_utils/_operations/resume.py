@@ -6,12 +6,13 @@
 
 from __future__ import annotations
 
+import shlex
 import typing as t
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import CHAIN_FILE, CLIENT_BINARY, NODE_BINARY
-from .._findings.typed_command import typed_command
+from .._findings.typed_command import format_assignment, typed_command
 from .._run.halt import require_confirmation
 from .._run.member_states import MemberState, describe_repair
 from .._run.registered import Result
@@ -219,9 +220,10 @@ def _list_steps(survey: Survey, request: ResumeRequest, previous: Checksums, beh
 
 
 def _unseen_error(names: Sequence[str], reason: str) -> HaError:
+    assignment = shlex.quote(format_assignment("evnode_resume_destroyed", ",".join(names)))
     return HaError(
         f"{reason} Nothing was changed. Bring {', '.join(names)} back, and run the same command again. Only for a host "
-        f"that is wiped or destroyed, add -e evnode_resume_destroyed={','.join(names)}"
+        f"that is wiped or destroyed, add -e {assignment}"
     )
 
 
