@@ -159,20 +159,22 @@ def _is_idle(proxy: Proxy) -> bool:
 @contextlib.contextmanager
 def drain_clients(
     drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
-) -> t.Iterator[None]:
-    """Close the client ports, wait until all accepted transactions are in a block, and reopen the ports at the end."""
+) -> t.Iterator[bool]:
+    """Drain, and reopen the ports at the end. Yields the result of ``begin_drain``."""
     if not drain.ports:
-        yield
+        yield True
         return
     try:
-        begin_drain(drain, node, run, clock)
-        yield
+        yield begin_drain(drain, node, run, clock)
     finally:
         end_drain(drain.unit, run)
 
 
-def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Close the client ports for a minute, and wait until all accepted transactions are in a block."""
+def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> bool:
+    """Close the client ports for a minute, and wait until all accepted transactions are in a block.
+
+    Return False if those blocks have not come in time, as on an idle lazy chain or a leader that hangs.
+    """
     timer, reopen = _reopen_timer(drain.unit), ["/bin/sh", "-c", reopen_script(drain.unit)]
     try:
         systemd.run_after(timer, _REOPEN_TIMEOUT_S + drain.hold_s, reopen, run=run)
@@ -180,7 +182,7 @@ def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run
         end_drain(drain.unit, run)  # a run that was killed less than a minute ago has left its timer
         systemd.run_after(timer, _REOPEN_TIMEOUT_S + drain.hold_s, reopen, run=run)
     close_client_ports(drain.unit, drain.ports, drain.client_url, run, clock)
-    _wait_for_inclusion(drain, node or NodeClient(drain.rpc_address), clock)
+    return _wait_for_inclusion(drain, node or NodeClient(drain.rpc_address), clock)
 
 
 def end_drain(unit: str, run: Runner = _run) -> None:
@@ -192,11 +194,13 @@ def _reopen_timer(unit: str) -> str:
     return f"evnode-intake-{unit}"
 
 
-def _wait_for_inclusion(drain: Drain, node: NodeClient, clock: Clock) -> None:
+def _wait_for_inclusion(drain: Drain, node: NodeClient, clock: Clock) -> bool:
     clock.sleep(drain.scrape_interval_s)
     try:
         # One block may already be in production; the next one has the transactions that were accepted last.
         goal = int(node.state()["height"]) + 2
-        wait_until(lambda: node.state()["height"] >= goal, bool, timeout=drain.timeout_s, interval=0.02, clock=clock)
+        return wait_until(
+            lambda: node.state()["height"] >= goal, bool, timeout=drain.timeout_s, interval=0.02, clock=clock
+        ).ok
     except RpcError as exc:
         raise HaError(f"The node was not stopped, because it did not respond during the drain: {exc.message}") from exc

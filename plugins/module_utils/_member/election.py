@@ -12,6 +12,7 @@ import math
 import time
 import typing as t
 
+from .._node import pending_limit
 from .._node.raft_probe import RaftProbeError, query_member, trigger_election
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal
@@ -94,6 +95,7 @@ class Transfer:
         self._height = self._index = self._lag = 0
         self._grown_at, self._began_at = -math.inf, clock.monotonic()
         self._closed_at: float | None = None
+        self.warnings: list[str] = []
 
     @contextlib.contextmanager
     def drain(
@@ -109,7 +111,7 @@ class Transfer:
         ``max_wait_s`` has to suffice for this wait, the drain, and the whole timeout of the wait for the window.
         ``recheck`` runs after this wait, and can cancel the transfer by raising.
         """
-        clock = _PollingClock(self._clock, self._poll_quietly)
+        clock, paused_at = _PollingClock(self._clock, self._poll_quietly), self._find_paused_height()
         if drain.ports:
             lead_s = _CLOSING_S + drain.scrape_interval_s
             spare_s = max_wait_s - lead_s - 2 * self._block_time_s - self._window_timeout_s
@@ -118,8 +120,24 @@ class Transfer:
             clock.sleep(self._choose_start(lead_s, deadline) - clock.monotonic())
             recheck()
             self._closed_at = time.time()
-        with drain_clients(drain, self._node, run, clock):
+        with drain_clients(drain, self._node, run, clock) as is_drained:
+            if not is_drained and (height := self._find_paused_height()) is not None:
+                self._accept_pause(is_expected=height == paused_at)
             yield
+
+    def _find_paused_height(self) -> int | None:
+        with contextlib.suppress(RpcError):
+            return pending_limit.find_paused_height(self._node, pending_limit.limit_of(self._member.profile))
+        return None
+
+    def _accept_pause(self, *, is_expected: bool) -> None:
+        """A run transfers leadership during a pause only if that ends it. It has not judged one that began later."""
+        state = f"{self._member.name} has reached {pending_limit.SETTING}, so it could not be drained"
+        if not is_expected:
+            raise HaError(f"{state}, and still leads. Restore its DA node, and run again. See {pending_limit.MANUAL}")
+        self.warnings.append(
+            f"{state}. The transactions that it has accepted during the pause are included when it leads again."
+        )
 
     def _observe(self, deadline: float) -> None:
         """Poll until the times of a block and of the submissions are known. There may be none."""

@@ -175,6 +175,7 @@ def restart_if_needed(
             if upgrade:
                 warnings = guard_check.require_working_guard(member, node, run, clock)
     times = transfer.measure() if transfer else None
+    warnings += transfer.warnings if transfer else []
     clock.sleep(seconds_until_recovered(member.unit))  # or the gate would refuse to restart the next member
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader produced no block in time.

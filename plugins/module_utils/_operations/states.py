@@ -378,7 +378,7 @@ def give_up_leadership(member: Member, check: bool) -> StateResult:
 
     result = transfer_leadership(member, check=check)
     changes = [f"transfer leadership from {member.name} to {member.successor}"] if result.changed else []
-    return StateResult(changes, returned={"transfer": result.times})
+    return StateResult(changes, returned={"transfer": result.times}, warnings=result.warnings)
 
 
 def check_leading(member: Member, _check: bool) -> StateResult:

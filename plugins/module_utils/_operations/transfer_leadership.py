@@ -27,6 +27,7 @@ class TransferResult(t.NamedTuple):
 
     changed: bool
     times: TransferTimes | None = None
+    warnings: t.Sequence[str] = ()
 
 
 def transfer_leadership(
@@ -52,7 +53,7 @@ def transfer_leadership(
         systemd.restart(member.service, run=run)
         height, seconds = wait_until_caught_up(member, index + 1, node, run, clock)
     journal.append(member.journal, member.run, "relieved", {"height": height, "seconds": round(seconds, 3)})
-    return TransferResult(True, transfer.measure())
+    return TransferResult(True, transfer.measure(), transfer.warnings)
 
 
 def require_leading(member: Member, *, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> None:

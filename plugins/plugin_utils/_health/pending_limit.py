@@ -52,6 +52,10 @@ def explain_pause(run: Run, statuses: Mapping[str, Status], findings: Sequence[F
     return [paused, *(each for each in findings if (each.id, each.member) not in covered)]
 
 
+def find_publishing_problem(name: str, status: Status) -> Finding | None:
+    return access_problem(name, _access_of(status), WARN)
+
+
 def _access_of(status: Status) -> DaAccess | None:
     return status["da"].get("access") if status["da"] else None
 

@@ -18,7 +18,7 @@ from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
-from .successor import choose_successor, read_rule, require_quorum
+from .successor import choose_successor, read_rule, refuse_futile_transfer, require_quorum
 
 
 class SyncCheck(t.TypedDict, total=False):
@@ -92,6 +92,7 @@ def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
     if successor != leader:
         rule = read_rule(run, leader, [*peers_in_sync, leader])
         require_quorum(rule, successor)
+        refuse_futile_transfer(run, leader, successor)
         # A rolling restart names its own successor, and has to be able to finish.
         if not run.values.get("successor") and (problem := rule.find_client_problem(successor)):
             raise HaError(

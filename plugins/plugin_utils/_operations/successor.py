@@ -9,9 +9,11 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._member.successor_rule import SuccessorRule
+from ...module_utils._node.pending_limit import MANUAL
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import Status
 from .._health.da import inclusion_lag_s
+from .._health.pending_limit import describe_pause, find_publishing_problem
 from .._health.reach import build_successor_rule
 from .._run.registered import Result
 from .._run.run import Run
@@ -26,7 +28,13 @@ def read_rule(
 
 def rank_successors(rule: SuccessorRule, names: Sequence[str], statuses: Mapping[str, Status]) -> list[str]:
     """Return the best one first. A leader does not read the DA layer, so it never makes up for an inclusion lag."""
-    return sorted(names, key=lambda name: (rule.rank(name), inclusion_lag_s(statuses.get(name))))
+    return sorted(
+        names, key=lambda name: (rule.rank(name), _cannot_publish(name, statuses), inclusion_lag_s(statuses.get(name)))
+    )
+
+
+def _cannot_publish(name: str, statuses: Mapping[str, Status]) -> bool:
+    return name in statuses and find_publishing_problem(name, statuses[name]) is not None
 
 
 def choose_successor(run: Run, member: str, in_sync: Sequence[str]) -> str:
@@ -35,7 +43,24 @@ def choose_successor(run: Run, member: str, in_sync: Sequence[str]) -> str:
     successor = rank_successors(rule, rule.followers, run.results.statuses(Result.VERIFICATION_REFERENCE))[0]
     if member in find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT)):
         require_quorum(rule, successor)
+        refuse_futile_transfer(run, member, successor)
     return successor
+
+
+def refuse_futile_transfer(run: Run, leader: str, successor: str) -> None:
+    """A leader at its pending limit cannot be drained. Its queue is worth giving up only if that ends the pause."""
+    statuses, later = (
+        run.results.statuses(each) for each in (Result.VERIFICATION_REFERENCE, Result.VERIFICATION_CURRENT)
+    )
+    if leader not in statuses or statuses[leader]["height"] != later[leader]["height"]:
+        return
+    pause = describe_pause(run, statuses[leader], run.profiles.get(leader))
+    if pause and (_cannot_publish(successor, statuses) or not _cannot_publish(leader, statuses)):
+        raise HaError(
+            f"Cannot transfer leadership: {leader} {pause}. The transactions in its queue would miss the chain, and "
+            f"{successor} is not known to publish in its place. {leader} still leads. Restore the DA node first, see "
+            f"{MANUAL}"
+        )
 
 
 def require_quorum(rule: SuccessorRule, successor: str) -> None:

@@ -19,6 +19,8 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: in_sync.yml
+  vars:
+    verification_reads_da: true
 
 - name: Check that the new leader can produce blocks
   evnode.sequencer_ha.decide:

@@ -3,6 +3,8 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: in_sync.yml
+  vars:
+    verification_reads_da: true
 - name: Check that the other members are in sync
   evnode.sequencer_ha.decide:
     about: require_peers_in_sync

@@ -17,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.conftest import FakeClock
 
 START_S, SCRAPE_S = 100.4, 1.0
@@ -96,6 +97,7 @@ def run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Run:
         monkeypatch.setattr(election, "query_member", leader.query)
         monkeypatch.setattr(election, "trigger_election", leader.trigger)
         profile: t.Any = {"unit": "chain", "block_time_s": leader.block_s, "da_block_time_s": leader.da_s}
+        profile["pending_limit"] = options.get("pending_limit", 0)
         cluster = {"members": [{"name": name, "raft_address": name} for name in "ab"]}
         places: t.Any = {"state_dir": str(tmp_path), "program_sha256": options.get("program_sha256", "")}
         member = Member(profile, cluster, "a", successor="b", **places)
@@ -218,3 +220,29 @@ def test_clients_that_are_not_drained_do_not_wait(run: Run, fake_clock: FakeCloc
     transfer = run(Leader(fake_clock, 1.0, 1.0, (0.1, 0.1)), ports=[])
     fake_clock.sleep(10)
     assert transfer.measure() == {"downtime_s": 2, "client_wait_s": 0, "is_held": False}
+
+
+class LimitedLeader(Leader):
+    """Submits nothing, and produces no block beyond its pending limit."""
+
+    def __init__(self, clock: FakeClock, limit: int) -> None:
+        super().__init__(clock, 1.0, 1.0, None)
+        self.limit = limit
+
+    def height(self, at: float) -> int:
+        return min(super().height(at), self.limit)
+
+    def poll_height(self) -> int:
+        return self.height(self.clock.now)
+
+
+def test_a_leader_that_reaches_its_pending_limit_during_the_transfer_stays(run: Run, fake_clock: FakeClock) -> None:
+    leader = LimitedLeader(fake_clock, int(START_S) + 2)
+    with pytest.raises(HaError, match="could not be drained, and still leads"):
+        run(leader, pending_limit=leader.limit)
+    assert leader.elected_at == math.inf
+
+
+def test_the_transfer_of_a_paused_leader_warns_of_its_queue(run: Run, fake_clock: FakeClock) -> None:
+    (warning,) = run(LimitedLeader(fake_clock, 50), pending_limit=50).warnings
+    assert "included when it leads again" in warning
