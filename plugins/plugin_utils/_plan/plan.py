@@ -351,7 +351,9 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
     rows["Self-repair"] = options["self_repair_advice"]
     if raft_log := options["raft_log"]:
         rows["Raft log"] = f"{options['raft_dir']}, about {size(raft_log.size_bytes)} for {raft_log.blocks} blocks"
-    if state != "replace":
+    if state == "replace":
+        rows["Clients"] = _describe_replacement_clients(options)
+    else:
         rows["Raft timeouts"] = ", ".join(
             f"{key.removesuffix('_timeout')} {value}" for key, value in options["timings"].items()
         )
@@ -365,6 +367,15 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
                 "a member stops pruning if its DA-included height freezes. See docs/operate/data-availability.md"
             )
     return [[label, value] for label, value in rows.items() if value]
+
+
+def _describe_replacement_clients(options: PlanInputs) -> str:
+    if options["has_proxy"]:
+        return "The new host refuses clients until it has its proxy."
+    return (
+        f"Take the address of {', '.join(options['joining'])} out of service until this run has ended. Without the "
+        "client proxy, the new host accepts transactions while it syncs, and can lose them."
+    )
 
 
 def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs) -> dict[str, str]:

@@ -62,6 +62,11 @@ def test_one_step_is_the_cutover_and_its_commit() -> None:
     assert cutover.startswith("5. Cutover: stop node-1")
 
 
+@pytest.mark.parametrize(("has_proxy", "text"), [(True, "refuses clients"), (False, "node-3 out of service")])
+def test_the_plan_of_a_replacement_says_what_its_clients_get(has_proxy: bool, text: str) -> None:
+    assert text in dict(plan(state="replace", joining=["node-3"], has_proxy=has_proxy).rows)["Clients"]
+
+
 def test_the_fingerprint_of_a_released_version_stays_valid() -> None:
     assert planning.fingerprint(GIVEN_PROFILE, MEMBERS, OPTIONS) == (
         "binary-719c8c25c0.chain-20b748c92f.choices-d4bf3f3e58.members-0b839eafcd.service-61d83b1fd0.settings-830bca70e5"
