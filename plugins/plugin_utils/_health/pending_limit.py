@@ -40,7 +40,8 @@ def explain_pause(run: Run, statuses: Mapping[str, Status], findings: Sequence[F
         return findings
     access = _access_of(statuses[name])
     covered = {("no-block", name), (DA_NOT_PUBLISHING.id, name)}
-    if access and (problem := access_problem(name, access, WARN, consequence=_RESUMES, where=APPLY_SETTING)):
+    problem = access_problem(name, access, WARN, consequence=_RESUMES, where=APPLY_SETTING, command="restart")
+    if access and problem:
         cause, remedy = problem.message, as_sentence(problem.remedy)
         sharing = (each for each, status in statuses.items() if _node_of(status) == access["node"])
         covered |= {(problem.id, each) for each in sharing}
@@ -48,7 +49,8 @@ def explain_pause(run: Run, statuses: Mapping[str, Status], findings: Sequence[F
         node = _node_of(statuses[name])
         cause = f"Its DA node{f' at {node}' if node else ''} has not taken them. {_RESUMES}."
         remedy = "Search the node's journal for 'failed to submit', and check that DA node, its token and its funds."
-    paused = Finding(PAUSED, DOWN, name, f"{name} {pause}. {cause}", f"{remedy} See {pending_limit.MANUAL}")
+    remedy, command = f"{remedy} See {pending_limit.MANUAL}", problem.command if problem else None
+    paused = Finding(PAUSED, DOWN, name, f"{name} {pause}. {cause}", remedy, command=command)
     return [paused, *(each for each in findings if (each.id, each.member) not in covered)]
 
 
