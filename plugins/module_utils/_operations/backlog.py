@@ -11,6 +11,7 @@ import math
 from .._member import seal
 from .._member.member import Member
 from .._node.lag import max_lag
+from .._node.pending_limit import find_paused_height, limit_of
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.wait import Clock
@@ -18,6 +19,15 @@ from .._system.wait import Clock
 _POLL_INTERVAL_S = 2.0  # each poll reads the whole Raft log
 _STALL_TIMEOUT_S = 30.0
 _TIMEOUT_S = 600.0
+
+
+def has_last_block_of_pause(member: Member, node: NodeClient) -> bool:
+    """Return whether the pending limit forbids the next block, and the node has every block of its Raft log."""
+    try:
+        height = find_paused_height(node, limit_of(member.profile))
+        return height is not None and height == seal.highest_block(member.state_dir, member.unit).height
+    except (HaError, OSError):
+        return False
 
 
 def wait_for_backlog(member: Member, node: NodeClient, clock: Clock) -> None:

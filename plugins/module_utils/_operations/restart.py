@@ -27,7 +27,7 @@ from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from . import guard_check
-from .backlog import wait_for_backlog
+from .backlog import has_last_block_of_pause, wait_for_backlog
 from .repair_client import find_abandoned_height, repair_client
 
 if t.TYPE_CHECKING:
@@ -35,6 +35,8 @@ if t.TYPE_CHECKING:
 
     from .._member.member import Member
     from .._system.process import Runner
+
+_PAUSE_CHECK_INTERVAL_S = 10.0  # each check reads the whole Raft log
 
 
 class RestartError(HaError):
@@ -244,7 +246,7 @@ def _read_raft_role(node: NodeClient) -> dict[str, t.Any] | None:
 def wait_until_caught_up(
     member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock, *, may_repair: bool = True
 ) -> tuple[int, float]:
-    """Wait until the member has the Raft log up to ``target_index`` and its height grows.
+    """Wait until the member has the Raft log up to ``target_index`` and its height grows, unless the chain has paused.
 
     The height alone is not enough: a member can have all blocks and an empty Raft log, and then it does not count for
     the quorum. An execution client with an abandoned block is repaired once.
@@ -263,8 +265,16 @@ def wait_until_caught_up(
         first.append(height)
         return height, raft_index, f"height {height}, Raft index {raft_index} of {target_index}"
 
+    next_pause_check, is_paused = clock.monotonic() + _PAUSE_CHECK_INTERVAL_S, False
+
     def is_done(progress: tuple[int, int, str]) -> bool:
-        return bool(first) and progress[1] >= max(target_index, 1) and progress[0] > first[0]
+        nonlocal next_pause_check, is_paused
+        if not first or progress[1] < max(target_index, 1):
+            return False
+        if progress[0] <= first[0] and clock.monotonic() >= next_pause_check:
+            next_pause_check = clock.monotonic() + _PAUSE_CHECK_INTERVAL_S
+            is_paused = has_last_block_of_pause(member, node)
+        return progress[0] > first[0] or is_paused
 
     restarts, next_count = systemd.restart_count(member.service, run=run), clock.monotonic()
 

@@ -4,6 +4,8 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: in_sync.yml
+  vars:
+    verification_reads_da: true
 
 - name: Check that the restarted member may lead
   evnode.sequencer_ha.decide:
