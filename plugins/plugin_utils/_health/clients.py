@@ -53,7 +53,9 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
                 "client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}", command="status"
             )
     yield from _check_proxies(run, proxies, members, running, producer)
-    yield from _check_routes(proxies, running, producer)
+    # A new host refuses connections until it has its proxy.
+    routed = [name for name in running if name in proxies or statuses[name]["mode"] != Mode.FOLLOWER]
+    yield from _check_routes(proxies, routed, producer)
     unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
     yield from unpeered
     chain, is_peered = run.find_chain(), not unpeered and all(name in peers for name in members)

@@ -173,13 +173,15 @@ def test_an_unreadable_member_keeps_its_enode_and_a_removed_one_does_not():
     assert results(run) == [("execution-not-peered", "warn")]
 
 
-def findings(clients, stopped="", **variables):
+def findings(clients, stopped="", new="", **variables):
     """As in the playbook status, which runs no discovery."""
     node = {"mode": "raft", "profile": {"ports": {"rpc": 7331}}}
     statuses = {
         name: complete(Status, {**node, "height": None if name == stopped else 9, "clients": each})
         for name, each in zip(NAMES, clients, strict=True)
     }
+    if new:
+        statuses[new]["mode"] = "follower"
     run = Run({"groups": {"evnode_members": NAMES}, "hostvars": dict.fromkeys(NAMES, variables)})
     return list(client_reasons(run, statuses, "a"))
 
@@ -205,6 +207,7 @@ def test_one_cause_gives_one_finding():
     blocked = {"proxy": {"leaders": ["a"], "unreached": {"a": [], "b": [], "c": [8545]}}}
     assert reasons([blocked] * 3) == [("client-proxy", "c")]
     assert reasons([blocked] * 3, stopped="c") == []
+    assert findings([blocked, blocked, {}], new="c") == []
     assert reasons([blocked, {}, blocked], stopped="c") == [("client-proxy", "b")]
     for fault in ({"error": "it is stopped"}, {"moved": [8545]}):
         assert reasons([blocked, blocked, {"proxy": {**blocked["proxy"], **fault}}]) == [("client-proxy", "c")]
