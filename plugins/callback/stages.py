@@ -183,13 +183,13 @@ class CallbackModule(CallbackBase):
 
     def _print_interrupted(self) -> None:
         """Print what continues on the hosts after a run ended before its last task, after Ctrl+C for example."""
-        if not self._has_ended and self._stages.tells_of_chain and os.getpid() == self._pid:
+        if not self._has_ended and (self._stages.tells_of_chain or self._locked_hosts) and os.getpid() == self._pid:
             self._print("The run was interrupted. A handover that has started finishes or aborts by itself.")
             if self._locked_hosts:
                 self._print(
                     f"The run lock stays on {', '.join(sorted(self._locked_hosts))} until the next run takes it over. "
-                    f"It suspends self-repair for {EXPIRY_S // 60} minutes, and an unfinished rotation or upgrade "
-                    "until you finish it."
+                    f"Self-repair is suspended for {EXPIRY_S // 60} minutes, or until you finish a rotation or an "
+                    "upgrade that this run has begun."
                 )
             self._print(f"To check the chain's status: {typed_command('status')}")
 

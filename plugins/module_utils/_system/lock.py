@@ -248,7 +248,7 @@ def register_step(path: TrustedPath, run: str) -> Iterator[None]:
     """Make a run that takes the lock over wait for this process, and abort what it does inside ``abortable``."""
 
     def abort(*_arguments: object) -> None:
-        raise LockError("Another run, such as a resume, has taken over the run lock and aborted this one")
+        raise LockError("Another run, such as a resume, has taken over the run lock and aborted this one.")
 
     signal.signal(_ABORT_SIGNAL, abort)
     signal.pthread_sigmask(signal.SIG_BLOCK, [_ABORT_SIGNAL])

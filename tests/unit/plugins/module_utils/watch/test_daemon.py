@@ -207,7 +207,9 @@ def test_versions_and_the_raft_log_check_are_metrics(make_config, tmp_path, monk
 def test_a_node_that_is_down_is_reported_as_down():
     text = metrics.render_metrics(WatchConfig("", 0, "127.0.0.1:1", "127.0.0.1:1", "127.0.0.1:1"))
     samples = {line for line in text.splitlines() if not line.startswith(("#", "evnode_ha_service_info"))}
-    assert samples == {"evnode_ha_up 0", "evnode_ha_leader 0", "evnode_ha_client_up 0", "evnode_ha_maintenance 0"}
+    assert samples == {
+        f"evnode_ha_{name} 0" for name in ("up", "leader", "client_up", "maintenance", "repair_suspended")
+    }
 
 
 def test_series_keep_their_labels_while_the_node_is_down(recorded_node):

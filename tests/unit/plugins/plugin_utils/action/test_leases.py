@@ -55,11 +55,9 @@ class Playbook:
     def start(self, tasks: list[dict[str, Any]], *arguments: str, **environment: str) -> Any:
         (self.directory / "play.yml").write_text(json.dumps([{"hosts": "a", "gather_facts": False, "tasks": tasks}]))
         environment.update(
-            ANSIBLE_COLLECTIONS_PATH=str(self.directory / "collections"),
-            ANSIBLE_STDOUT_CALLBACK="default",
-            ANSIBLE_CALLBACKS_ENABLED="default",
+            ANSIBLE_COLLECTIONS_PATH=str(self.directory / "collections"), ANSIBLE_CALLBACKS_ENABLED="default"
         )
-        return playbook.start(self.directory, "play.yml", "-v", *arguments, **environment)
+        return playbook.start(self.directory, "play.yml", *arguments, **environment)
 
     def wait_for_renewals(self, count: int) -> None:
         seen = set()
@@ -97,7 +95,7 @@ def run(tmp_path: Path) -> Playbook:
 
 @pytest.mark.parametrize("pipelining", ["true", "false"])
 def test_the_lock_is_renewed_during_a_long_task_until_its_release(run: Playbook, pipelining: str) -> None:
-    with run.start([ACQUIRE, run.wait, CHANGE, RELEASE], ANSIBLE_PIPELINING=pipelining) as process:
+    with run.start([ACQUIRE, run.wait, CHANGE, RELEASE], "-v", ANSIBLE_PIPELINING=pipelining) as process:
         run.wait_for_renewals(2)
         run.go()
         shown, _stderr = process.communicate(timeout=300)
@@ -111,9 +109,9 @@ def test_the_renewals_end_with_the_playbook_and_the_lock_stays(run: Playbook, nu
     with run.start([ACQUIRE, run.wait]) as process:
         run.wait_for_renewals(1)
         process.send_signal(number)
-        run.go()
-        process.wait(timeout=300)
-    # The task's process can outlive a killed playbook.
+        run.go()  # the task's process can outlive a killed playbook
+        shown, _stderr = process.communicate(timeout=300)
+    assert ("The run lock stays on a until" in shown) is (number == signal.SIGINT), shown
     run.wait_until_gone()
     assert run.lock.exists()
 
@@ -124,7 +122,7 @@ def test_a_run_that_has_lost_the_lock_changes_nothing_but_may_revert(run: Playbo
     revert = {"block": [CHANGE], "vars": {"lock_may_be_lost": True}}
     # The guard file keeps a renewal from overwriting the other run's record.
     take_over = {"ansible.builtin.command": f"flock {run.lock}.guard cp {run.directory}/other {run.lock}"}
-    with run.start([ACQUIRE, take_over, *refused, revert, RELEASE]) as process:
+    with run.start([ACQUIRE, take_over, *refused, revert, RELEASE], "-v") as process:
         shown, _stderr = process.communicate(timeout=300)
     assert shown.count('"is_lock_lost": true') + shown.count("is_lock_lost: true") == 2, shown
     assert shown.count("the change was made") == 1
