@@ -267,6 +267,7 @@ def test_a_failure_on_the_last_member_reverts_all(lab, controller):
     for host in lab.hosts:
         assert f"{host.name} runs with its previous settings again" in outcome.text, outcome.tail()
     assert members_with(lab, "GOMEMLIMIT") == []
+    assert "is unfinished" not in outcome.text
     kill_the_leader(lab)
 
 
@@ -296,9 +297,12 @@ def test_a_killed_controller_leaves_a_quorum_and_one_run_repairs_the_rest(lab, c
     for host in (broken, power.wait_for_leader(lab, others)):
         sh(host, f"systemctl kill --signal=KILL {lab.layout.unit}")
     power.wait_for_leader(lab, others)
-    assert "malformed GOMEMLIMIT" in controller.run("status", "--tags", "status").text
+    status = controller.run_status()
+    assert "malformed GOMEMLIMIT" in status.outcome.text
+    assert {("stale-run-lock", None), ("unfinished-change", None)} <= status.reasons().keys()
     outcome = controller.run("corrected", "--tags", tags)
     assert outcome.code == 0 and "3 of 3 members are in sync" in outcome.text, outcome.errors()
+    assert "is unfinished" not in outcome.text
 
 
 @pytest.mark.extended
