@@ -24,6 +24,7 @@ import testinfra
 from lab import chain, fleet, image, network
 from lab.settings import CHECKOUT, MAX_HOSTS, Settings, from_environment
 from lab.testkit.playbook import Controller, ansible_binary
+from lab.testkit.stream import Stream
 
 _NOTES: list[str] = []
 _BYTECODE = os.environ.get("LAB_BYTECODE")
@@ -78,6 +79,13 @@ def hosts(lab: Settings) -> dict[str, Any]:
         host.name: testinfra.get_host(f"ansible://{host.name}", ansible_inventory=str(lab.inventory), sudo=True)
         for host in lab.hosts
     }
+
+
+@pytest.fixture
+def stream(lab: Settings) -> Iterator[Stream]:
+    """Clients at every host's address. The test fails if one loses a transaction outside `stream.fault()`."""
+    with Stream(lab) as running:
+        yield running
 
 
 @pytest.fixture(scope="session")

@@ -105,8 +105,12 @@ class Client:
     def __exit__(self, *_error: object) -> None:
         self.stop()
 
-    def stop(self) -> None:
+    def request_stop(self) -> None:
+        """Send no further request. `stop` also waits for the responses."""
         self._stopped.set()
+
+    def stop(self) -> None:
+        self.request_stop()
         self._thread.join(2 * _TIMEOUT_S)
         for connection, _opened_at in self._idle:
             connection.close()

@@ -10,10 +10,11 @@ import itertools
 import socket
 from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import urlsplit
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import proxy_user
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.socket_priority import LOCAL_SERVICE
-from lab import execution, machine, network
+from lab import chain, execution, machine, network
 from lab.settings import Host, Settings
 from lab.testkit.clients import client_port
 
@@ -61,6 +62,17 @@ def close_port(host: Host, port: int, sources: Sequence[Host]) -> Iterator[None]
 @contextlib.contextmanager
 def close_port_between(one: Host, other: Host, port: int) -> Iterator[None]:
     with close_port(one, port, [other]), close_port(other, port, [one]):
+        yield
+
+
+@contextlib.contextmanager
+def cut_off_da_node(lab: Settings, hosts: Sequence[Host]) -> Iterator[None]:
+    """Reset the connections of these hosts to the DA node."""
+    port = urlsplit(chain.da_address(lab)).port
+    rules = _render_chain("filter", "output", 0, [f"tcp dport {port} reject with tcp reset"])
+    with contextlib.ExitStack() as stack:
+        for host in hosts:
+            stack.enter_context(_load_table(host, [rules]))
         yield
 
 

@@ -15,6 +15,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
 from lab import fleet, machine
 from lab.testkit.clients import Client
 from lab.testkit.guard import add_drop_in
+from lab.testkit.stream import Stream
 
 pytestmark = pytest.mark.extended
 
@@ -24,6 +25,18 @@ SETTINGS = {
     # With this lease, the removed member still accepts transactions after the others have committed the rollback.
     "evnode_config_overrides": {f"raft.{name}_timeout": "5s" for name in ("heartbeat", "election", "leader_lease")},
 }
+
+
+@contextlib.contextmanager
+def without_ssh(host):
+    """The run then cannot transfer leadership away from a removed member."""
+    machine.execute(
+        host, ["nft", "table inet ssh { chain c { type filter hook input priority 0; tcp dport 22 reject; }; }"]
+    )
+    try:
+        yield
+    finally:
+        machine.execute(host, ["nft", "delete table inet ssh"])
 
 
 @contextlib.contextmanager
@@ -52,7 +65,12 @@ def test_removing_the_leader_loses_no_transaction(lab, controller, note):
         assert bool(outcome.code) == bool(error) and error in outcome.text, outcome.errors()
 
     def remove_leader(name, error=""):
-        with Client(lab, first) as on_first, Client(lab, second) as on_second:
+        with (
+            without_ssh(removed),
+            Stream(lab, [first, second, added]),
+            Client(lab, first) as on_first,
+            Client(lab, second) as on_second,
+        ):
             run(name, [first, second, added], "--skip-tags", "verify", error=error)
         counts = [on_first.count(), on_second.count()]
         for count in counts:

@@ -15,16 +15,20 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import procfs
 from lab import fleet, machine
 from lab.shell import wait_for
-from lab.testkit import front_ends, history, partial_faults, power, stalled_leader, upkeep
+from lab.testkit import front_ends, history, partial_faults, power, raft_access, stalled_leader, upkeep
 from lab.testkit.clients import Client, cut_power, without_first_reset
 from lab.testkit.disk import Baseline
 from lab.testkit.footprint import Item, find_unplanned, read_footprint
+from lab.testkit.stream import Stream
 
 HOSTS = 3
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 PACKAGES = front_ends.PACKAGES if EXTENDED else "haproxy"
 NGINX_PORTS = (front_ends.HOST_PORT, front_ends.CONTAINER_PORT) if EXTENDED else ()
 SETTINGS = {"evnode_client_proxy": True}
+PENDING_LIMIT = 40
+NODE_SETTINGS = {"node.max_pending_headers_and_data": PENDING_LIMIT}
+PENDING = "awk '/^evnode_ha_height/ {h = $2} /^evnode_ha_da_submitted_height/ {s = $2} END {print h - s}'"
 UNINSTALL = ("-e", "evnode_uninstall=true")
 
 
@@ -49,7 +53,7 @@ def client_reasons(controller):
 
 
 @pytest.fixture
-def run_unnoticed(lab, controller, note):
+def run_unnoticed(lab, controller, note, stream):
     def run(name, *arguments, nginx_ports=()):
         host = lab.hosts[0]
         with contextlib.ExitStack() as stack:
@@ -82,20 +86,30 @@ def first_state(lab):
 
 
 @pytest.fixture(scope="module", autouse=True)
-def plan(controller, first_state):
-    text = controller.run_tags("prepare").text
+def plan(lab, controller, first_state):
+    with Stream(lab):
+        text = controller.run_tags("prepare").text
     assert "A proxy on every member sends clients of TCP port 9090" in text
     return text.partition("Migrate node-1 to")[2].partition("To apply the plan")[0]
 
 
+def test_a_prepared_host_refuses_clients_after_a_reboot(lab, stream):
+    joiner = lab.hosts[1]
+    machine.shutdown(joiner)
+    fleet.power_on(lab, [joiner])
+    sh(joiner, f"systemctl start {lab.layout.unit}")
+    history.wait_for_height(lab, history.height(lab, lab.hosts[0]) + 3)
+    assert stream.accepted(joiner) == []
+
+
 @pytest.mark.extended
-def test_no_rule_is_loaded_unless_every_proxy_reaches_every_member(lab, controller):
+def test_no_client_is_intercepted_unless_every_proxy_reaches_every_member(lab, controller):
     rule = f"ip saddr {lab.hosts[2].address} tcp dport 9310 drop"
     sh(lab.hosts[1], f"nft 'table inet own {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}'")
     outcome = controller.run("blocked", "--tags", "clients")
     sh(lab.hosts[1], "nft delete table inet own")
     assert outcome.code != 0 and "on node-3 cannot reach TCP port 9310 of node-2" in outcome.text, outcome.tail()
-    assert not any(map(has_rules, lab.hosts))
+    assert not has_rules(lab.hosts[0])
 
 
 def test_migration(lab, run_unnoticed):
@@ -126,11 +140,43 @@ def test_restart_of_the_leader(lab, run_unnoticed):
     run_unnoticed("restart", "--tags", "restart", "-e", f"evnode_restart={leader.name}", nginx_ports=NGINX_PORTS)
 
 
-def test_power_loss_of_the_leader(lab, controller, note):
+def wait_for_pause(lab, leader):
+    def describe_lag():
+        pending = int(sh(leader, f"curl --silent {leader.address}:9310/metrics | {PENDING}"))
+        return None if pending >= PENDING_LIMIT else f"{pending} blocks are pending"
+
+    wait_for("the pending limit", describe_lag, timeout=10 * PENDING_LIMIT, interval=1)
+
+
+def test_a_leader_at_its_pending_limit_keeps_its_clients(lab, controller, stream):
+    leader = power.wait_for_leader(lab)
+    follower, term = next(host for host in lab.hosts if host != leader), raft_access.read_term(lab)
+    with partial_faults.cut_off_da_node(lab, lab.hosts):
+        wait_for_pause(lab, leader)
+        settled = f"journalctl --unit=evnode-watch-{lab.layout.unit} --grep='It stays the leader' --quiet || true"
+        wait_for("the leader's decision", lambda: None if sh(leader, settled) else "none", timeout=120, interval=1)
+        reasons = controller.run_status().reasons()
+        lead = controller.run("paused", "--tags", "lead", "-e", f"evnode_leader={follower.name}")
+    history.wait_for_height(lab, history.height(lab, leader) + 3, timeout=120)
+    assert list(reasons) == [("production-paused", leader.name)]
+    assert lead.code != 0 and "max_pending_headers_and_data" in lead.text, lead.tail()
+    assert (raft_access.read_term(lab), stream.errors()) == (term, [])
+
+
+@pytest.mark.extended
+def test_a_leader_at_its_pending_limit_hands_over_to_a_member_with_a_da_node(lab, stream):
+    *cut_off, successor = sorted(lab.hosts, key=power.wait_for_leader(lab).__ne__)
+    with stream.fault(), partial_faults.cut_off_da_node(lab, cut_off):
+        history.wait_for_height(lab, history.height(lab, successor) + PENDING_LIMIT + 5, timeout=10 * PENDING_LIMIT)
+        assert history.leaders(lab) == [successor.name]
+    power.wait_for_leader(lab)
+
+
+def test_power_loss_of_the_leader(lab, controller, note, stream):
     leader = power.wait_for_leader(lab)
     others = [host for host in lab.hosts if host != leader]
     with Client(lab, others[0]) as client:
-        with cut_power(lab, leader):
+        with stream.fault(), cut_power(lab, leader):
             failed_at = time.time()
             power.wait_for_leader(lab, others)
         power.wait_for_leader(lab)
@@ -161,6 +207,7 @@ def test_a_hung_application_and_a_closed_port_are_reported(lab, controller):
     wait_for("the gauge", lambda: gauge_unless(first, "1"), timeout=60)
 
 
+@pytest.mark.usefixtures("stream")
 def test_upkeep_of_a_follower(lab, note):
     leader = power.wait_for_leader(lab)
     follower = next(host for host in lab.hosts if host != leader)
@@ -210,7 +257,7 @@ def test_drill(controller):
     assert all(fault["led"] != fault["leads"] for fault in faults), faults
 
 
-def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):
+def test_rollback_and_turning_it_off(lab, controller, run_unnoticed, stream):
     # The proxy keeps its watch service, even if the inventory asks for neither any more.
     # The restarts of nftables have removed the rules of Docker, so only the host's nginx is left.
     run_unnoticed("rollback", "--tags", "rollback", "-e", "evnode_client_proxy=false", nginx_ports=NGINX_PORTS[:1])
@@ -218,6 +265,7 @@ def test_rollback_and_turning_it_off(lab, controller, run_unnoticed):
         history.wait_for_height(lab, history.height(lab, lab.hosts[0]) + 2)
     count = client.count()
     assert (count.errors, count.lost) == ([], [])
+    stream.stop()
     outcome = controller.run("off", "--tags", "clients", "-e", "evnode_client_proxy=false")
     assert outcome.code == 0, outcome.errors()
     assert not any(map(has_rules, lab.hosts))
@@ -230,7 +278,8 @@ def test_uninstall_leaves_only_what_it_lists(lab, controller, first_state):
     (footprint, files), sequencer, layout = first_state, lab.hosts[0], lab.layout
     controller.run_tags("clients")
     pids = machine.pids(sequencer, f"{layout.unit}.service")
-    outcome = controller.run_tags("remove", *UNINSTALL)
+    with Stream(lab):
+        outcome = controller.run_tags("remove", *UNINSTALL)
     assert machine.pids(sequencer, f"{layout.unit}.service") == pids
     assert outcome.text.index("/leader and /metrics on port") < outcome.text.index("Stop and disable the node")
     assert "Health: healthy" in outcome.text, outcome.tail()

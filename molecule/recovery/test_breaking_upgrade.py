@@ -96,6 +96,7 @@ def resume_with(controller: Controller, binary: Path, ledger: Ledger) -> None:
     assert ledger.find_second_blocks() == []
 
 
+@pytest.mark.usefixtures("stream")
 def test_all_members_are_well(lab: Settings, controller: Controller) -> None:
     ledger = Ledger(lab)
     halt_and_back_up(controller, ledger)

@@ -35,11 +35,13 @@ from lab.testkit.recovery import (
     save_secrets,
     upload_backup,
 )
+from lab.testkit.stream import Stream
 from lab.testkit.tarball import build_tarball, install_tarball
 
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
 VOLATILE = not EXTENDED  # without a real fsync, the checkpoint copies every file
+PACKAGES = "haproxy"
 OVERRIDES = {"jwt_file": "/etc/ethereum/jwt.hex"} if EXECUTION else {}
 # The full node keeps dialling the old members' port.
 WITHOUT_PEERS = {"evnode_extra_peers": [], "evnode_config_overrides": {"p2p.listen_address": "/ip4/0.0.0.0/tcp/7677"}}
@@ -69,8 +71,8 @@ def run_playbook(controller: Controller, name: str, *arguments: str, error: str 
 
 def write_inventory(lab: Settings, members: list[Host]) -> None:
     inventory = fleet.inventory(lab, members)
-    if EXECUTION:
-        inventory["all"]["vars"] = {"evnode_execution_service": execution.UNIT}
+    settings = {"evnode_execution_service": execution.UNIT} if EXECUTION else {"evnode_client_proxy": True}
+    inventory["all"]["vars"] = {**inventory["all"].get("vars", {}), **settings}
     lab.inventory.write_text(yaml.safe_dump(inventory, sort_keys=False), encoding="utf-8")
 
 
@@ -88,9 +90,13 @@ def first_blocks(lab: Settings, controller: Controller, directory: Path) -> list
 
 @pytest.fixture(scope="module")
 def cluster(lab: Settings, controller: Controller, first_blocks: list[Block]) -> Settings:
-    """The second cluster, of node-1 to node-3."""
+    """The second cluster, of node-1 to node-3. The member that it removes is the leader."""
+    removed = lab.hosts[4]
+    if power.wait_for_leader(lab, [*lab.hosts[:2], removed]) != removed:
+        run_playbook(controller, "lead", "-e", f"evnode_leader={removed.name}")
     write_inventory(lab, controller.lab.hosts)
-    run_playbook(controller, "migrate")
+    with Stream(lab):
+        run_playbook(controller, "migrate")
     return controller.lab
 
 
@@ -173,7 +179,8 @@ def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Se
 def in_maintenance(cluster: Settings, controller: Controller) -> Host:
     """The former leader, whose host is off."""
     member = power.wait_for_leader(cluster)
-    outcome = run_playbook(controller, "maintenance", "-e", f"evnode_maintenance={member.name}")
+    with Stream(cluster):
+        outcome = run_playbook(controller, "maintenance", "-e", f"evnode_maintenance={member.name}")
     assert "no further failure is tolerated" in outcome.text, outcome.tail()
     machine.shutdown(member)
     return member
@@ -213,6 +220,7 @@ def test_resume_ends_the_maintenance(cluster: Settings, controller: Controller, 
     assert find_problems(cluster) == []
 
 
+@pytest.mark.usefixtures("stream")
 def test_restart_upgrades_the_named_member(cluster: Settings, controller: Controller, directory: Path) -> None:
     member, binary = power.wait_for_following_joiner(cluster), halt.write_new_binary(cluster, directory)
     run_playbook(controller, "restart", "-e", f"evnode_restart={member.name}", "-e", f"evnode_program={binary}")
@@ -220,6 +228,7 @@ def test_restart_upgrades_the_named_member(cluster: Settings, controller: Contro
     assert halt.list_running(cluster, binary) == [member.name]
 
 
+@pytest.mark.usefixtures("stream")
 def test_a_halt_stops_all_members_until_they_resume_with_one_binary(
     cluster: Settings, controller: Controller, directory: Path
 ) -> None:
@@ -291,6 +300,7 @@ def test_only_a_complete_resume_ends_a_halt(cluster: Settings, controller: Contr
 
 @pytest.mark.extended
 @WITHOUT_EVM
+@pytest.mark.usefixtures("stream")
 def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controller: Controller) -> None:
     member = power.wait_for_following_joiner(cluster)
     run_playbook(controller, "rebuild", "-e", f"evnode_rebuild={member.name}")
@@ -299,8 +309,8 @@ def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controlle
     assert find_problems(cluster) == []
 
 
-@pytest.mark.extended
 @WITHOUT_EVM
+@pytest.mark.usefixtures("stream")
 def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controller: Controller) -> None:
     lost, cutover = power.wait_for_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
     fleet.replace(cluster, lost)
@@ -410,7 +420,8 @@ def test_block_production_is_refused_behind_a_full_node(recovery: Recovery, blan
 
 @pytest.mark.usefixtures("blank")
 def test_the_backup_is_restored_after_the_loss_of_all_members(recovery: Recovery, note: Callable[[str], None]) -> None:
-    recovery.restore(note)
+    with Stream(recovery.lab):
+        recovery.restore(note)
 
 
 @pytest.mark.extended

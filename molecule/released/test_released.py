@@ -25,6 +25,7 @@ from lab.settings import CHECKOUT, Host, Settings
 from lab.testkit import archive, halt, history, power, raft_access, recovery
 from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
+from lab.testkit.stream import Stream
 
 HOSTS = 3
 PACKAGES = "haproxy"
@@ -168,10 +169,10 @@ def node_pids(lab: Settings) -> dict[str, set[int]]:
 
 @contextlib.contextmanager
 def _losing_no_transaction(lab: Settings) -> Iterator[None]:
-    """Send transactions to a follower while its proxy is upgraded."""
+    """Send transactions to every member while the proxies are upgraded, and many to a follower."""
     leader = power.wait_for_leader(lab)
     follower = next(host for host in lab.hosts if host != leader)
-    with Client(lab, follower, keep_alive=False) as client:
+    with Stream(lab), Client(lab, follower, keep_alive=False) as client:
         yield
     count = client.count()
     assert (count.errors, count.lost, count.twice) == ([], [], [])
