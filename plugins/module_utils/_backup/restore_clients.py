@@ -11,7 +11,6 @@ import typing as t
 
 from .._clients.closed_ports import close_ports
 from .._clients.execution_unit import read_execution_unit
-from .._clients.proxy_host import inspect_local_programs
 from .._facts.wrapper import node_process
 from .._node import flags
 from .._system import nftables, systemd
@@ -33,8 +32,7 @@ def refuse_clients(plan: Plan) -> t.Iterator[None]:
     if plan.execution_client:
         with contextlib.suppress(HaError):  # the proxy would not be set up for such a client either
             client = read_execution_unit(member, plan.execution_client.unit)
-            local = inspect_local_programs(member, client, None)
-            close_ports(member, sorted(client.rpc_ports), closes_local=local["can_route"], check=False)
+            close_ports(member, sorted(client.rpc_ports), closes_local=False, check=False)
         yield
     else:
         # A backup does not say where the application listens.

@@ -46,7 +46,7 @@ def inspect_host(member: Member, client: ExecutionUnit | None, reserved: t.Seque
         "is_closed": are_ports_closed(member.unit),
         "relayed": installed.loopback_ports if installed else [],
         "relay": read_relay(member.unit, port),
-        "local": inspect_local_programs(member, client, installed),
+        "local": _inspect_local_programs(member, client, installed),
         "problem": _find_host_problem(member, port, version),
         "has_haproxy": version is not None,
         "has_old_haproxy": version is not None and version < HAS_KEEPALIVE_OPTIONS,
@@ -108,7 +108,7 @@ def _find_filter_problem(service: str) -> str | None:
     return f"{unit} filters clients with IPAddressDeny=, which the proxy would bypass. Move that filter to the firewall"
 
 
-def inspect_local_programs(member: Member, client: ExecutionUnit | None, installed: Proxy | None) -> LocalPrograms:
+def _inspect_local_programs(member: Member, client: ExecutionUnit | None, installed: Proxy | None) -> LocalPrograms:
     """A node must always reach its own execution client, and nftables can recognize it only by its account."""
     execution = member.profile["execution"]
     if not execution:

@@ -60,7 +60,9 @@ def build_request(run: Run) -> dict[str, t.Any]:
 
 
 def _can_route_local(run: Run) -> bool:
-    """A host on which nothing serves clients yet will be set up like the sequencer's."""
+    """As the proxy will. A host on which nothing serves clients yet will be set up like the sequencer's."""
+    if will_be_peered(run):
+        return False
     hosts = {name: host["proxy"] for name, host in read_hosts(run).items() if "proxy" in host}
     own = hosts.get(run.host)
     model = own if own and own["ports"] is not None else hosts.get(run.sequencer)

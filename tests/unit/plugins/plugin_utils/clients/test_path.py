@@ -10,6 +10,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.clients import ClientHost
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients import path
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.hosts import list_parts
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.path import (
     check_client_path,
@@ -56,6 +57,14 @@ def test_preflight_expects_a_prepared_host_to_refuse_connections(is_closed, expe
     probe = {"peer": "b", "port": 8545, "state": "refused", "reason": "refused"}
     run.variable("hostvars")["a"]["clients_probed"] = {"ports": [probe]}
     assert results(run) == expected
+
+
+@pytest.mark.parametrize("is_peered", [True, False])
+def test_a_new_host_refuses_local_programs_only_if_its_proxy_will_take_them(monkeypatch, is_peered):
+    monkeypatch.setattr(path, "will_be_peered", lambda _run: is_peered)
+    run = with_proxy({"ports": [OPEN]}, {"ports": None, "local": {"can_route": False}})
+    monkeypatch.setattr(type(run), "host", "b", raising=False)
+    assert path.build_request(run)["can_route_local"] is not is_peered
 
 
 def test_a_plan_without_preflight_does_not_deny_the_proxy():
