@@ -19,4 +19,7 @@
     cluster: "{{ rollback_cluster }}"
     watch_port: "{{ evnode_http_port }}"
   register: rollback_left
-  when: not evnode_is_sequencer or ansible_play_hosts | map('extract', hostvars, 'rollback_awaited') | select('failed') | length == 0
+  # In a membership change, ansible_play_hosts also has the removed members.
+  when: >-
+    not evnode_is_sequencer or groups['evnode_members'] | select('in', ansible_play_hosts)
+    | map('extract', hostvars, 'rollback_awaited') | select('failed') | length == 0
