@@ -198,7 +198,7 @@ def _scan_da_layer(
     """Not as root, because the backup chooses the address."""
     account, settings = service_account(plan.node), DaSettings(**plan.da)
     chain_id = plan.node["chain_id"]
-    ignored = {(block, da_height) for block, da_height in plan.ignored_headers}  # JSON has made them lists
+    ignored = {(each[0], each[1]) for each in plan.ignored_headers}  # JSON has made them lists
     scan = functools.partial(
         published.scan, settings, namespace, chain_id, start, seconds=_SCAN_S, included=included, ignored=ignored
     )

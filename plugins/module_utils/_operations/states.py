@@ -179,11 +179,11 @@ def seal_membership(member: Member, check: bool) -> StateResult:
     from .store_link import LinkResult, link_store
 
     changed, _state = seal(member, check=check)
+    changes = [f"write the Raft membership to {member.raft_dir}"] if changed else []
     if not check:
         record_start_height(member)
-    changes = [f"write the Raft membership to {member.raft_dir}"] if changed else []
-    # Only if the run has skipped the stage clients. A leader with closed ports would refuse every client.
-    changes += open_ports(member, check=check)
+        # Only if the run has skipped the stage clients. A leader with closed ports would refuse every client.
+        changes += open_ports(member, check=False)
     # A member that is being rebuilt already has the Raft firewall of this cluster.
     if _mode.cluster_number(member.unit, state_dir=member.state_dir) != member.cluster["number"]:
         changes += open_raft_port(member, check).changes

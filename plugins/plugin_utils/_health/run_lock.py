@@ -52,7 +52,7 @@ def _describe_suspension(holders: Mapping[str, LockHolder]) -> str:
 def lock_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     repairs_itself = run.settings.get("evnode_self_repair")
     for holders in _group_other_runs(statuses).values():
-        who = "Run {run} of {user} on {host}".format(**next(iter(holders.values())))
+        who = "Run {run} of {user} on {host}".format(**holders[min(holders)])
         if _is_active(holders):
             age_s = min((holder["age_s"] for holder in holders.values() if holder["age_s"] is not None), default=None)
             renewed = "" if age_s is None else f", and renewed its lock {age_s:.0f} s ago"
