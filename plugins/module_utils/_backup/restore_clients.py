@@ -49,8 +49,8 @@ def _refuse_new_ports(plan: Plan) -> t.Iterator[None]:
     """Refuse connections to any port that is not open yet, except the node's own. The rule expires by itself."""
     table = nftables.table_name("evnode_restore_", plan.member.unit)
     known = ", ".join(str(int(port)) for port in {*listening_sockets(), *(plan.node_ports or ())})
-    armed = f"type inet_proto; flags timeout; elements = {{ tcp timeout {int(plan.timeout) + _EXTRA_S}s }};"
-    rule = f"meta l4proto @armed tcp dport != {{ {known} }} {nftables.HANDSHAKE} reject with tcp reset"
+    armed = f"type fib_addrtype; flags timeout; elements = {{ local timeout {int(plan.timeout) + _EXTRA_S}s }};"
+    rule = f"tcp dport != {{ {known} }} {nftables.HANDSHAKE} fib daddr type @armed reject with tcp reset"
     nftables.load_rules(
         f"{nftables.table_script(table)}add set inet {table} armed {{ {armed} }}\n"
         + nftables.chain_script(table, "input", [rule])

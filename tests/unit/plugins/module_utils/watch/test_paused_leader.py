@@ -60,7 +60,10 @@ class Cluster:
 
     def run(self, seconds, *heads, port=9310, resume_s=1.0, submit_timeout_s=60.0):
         """Return the time and the target of the first election. The leader's probe always runs first."""
-        self.heads, others = dict(zip(NAMES, heads, strict=True)), {name: f"{name}:1" for name in NAMES[1:]}
+        self.heads, others = (
+            {name: heads[NAMES.index(name)] for name in NAMES},
+            {name: f"{name}:1" for name in NAMES[1:]},
+        )
         limit = {"blocks": LIMIT, "submit_timeout_s": submit_timeout_s, "resume_s": resume_s}
         config = WatchConfig("", port, "", "", switch="a/current", others=others, pending_limit=limit)
         self.pause = paused_leader.PausedLeader(config, self.node, self.clock)
