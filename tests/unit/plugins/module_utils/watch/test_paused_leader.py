@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import math
+from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
@@ -45,6 +46,7 @@ class Cluster:
             (tmp_path / name).mkdir()
         monkeypatch.setattr(pause_probe, "runtime_directory", lambda unit: str(tmp_path / unit))
         monkeypatch.setattr(pause_probe, "time", clock)
+        monkeypatch.setattr(pause_probe, "write_atomic", lambda path, data, mode: Path(path).write_bytes(data))
         monkeypatch.setattr(pause_probe, "read_head", lambda name: self.heads[name](clock.now))
         monkeypatch.setattr(da_client, "probe", self._probe)
         monkeypatch.setattr(paused_leader, "request", self._request)
