@@ -27,6 +27,7 @@ def run(directory: Path, playbook: str, *arguments: str, **environment: str) -> 
 def start(directory: Path, playbook: str, *arguments: str, **environment: str) -> Iterator[subprocess.Popen[str]]:
     """Like ``run``, but without waiting, and with stderr merged into stdout. The run is killed with the context."""
     argv, options = _popen_arguments(directory, playbook, arguments, environment)
+    argv = ["env", "--default-signal=INT", *argv]  # a suite in the background has inherited that it is ignored
     with subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **options) as process:
         try:
             yield process

@@ -208,7 +208,9 @@ class Cluster:
             "after_restart": True,
         }
         context = types.SimpleNamespace(no_log=False, check_mode=False)
-        task = types.SimpleNamespace(args=arguments, no_log=False, diff=diff, check_mode=False, async_val=0, action="x")
+        task = types.SimpleNamespace(
+            args=arguments, no_log=False, diff=diff, check_mode=False, async_val=0, action="x", delegate_to=None
+        )
         connection = types.SimpleNamespace(_play_context=context, _shell=types.SimpleNamespace(tmpdir="unused"))
         action: t.Any = member_config.ActionModule(task, connection, context, None, None, None)
         action._execute_module, action._is_pipelining_enabled = self.hosts[name].call, lambda _style: True

@@ -66,7 +66,9 @@ def make(
     action_class: t.Any, arguments: dict[str, t.Any], execute: t.Callable[..., dict[str, t.Any]], *, check: bool = False
 ) -> t.Any:
     context = types.SimpleNamespace(no_log=False, check_mode=check, diff=True)
-    task = types.SimpleNamespace(args=arguments, no_log=False, diff=True, check_mode=check, async_val=0, action="x")
+    task = types.SimpleNamespace(
+        args=arguments, no_log=False, diff=True, check_mode=check, async_val=0, action="x", delegate_to=None
+    )
     connection = MagicMock(_play_context=context)
     action = action_class(task, connection, context, MagicMock(), MagicMock(), MagicMock())
     action._execute_module = lambda module_name, module_args, task_vars: execute(
