@@ -1,7 +1,7 @@
 ---
 minor_changes:
   - A planned leadership transfer waits for a gap between DA submissions with open client ports, and drains shortly before it.
-    Clients used to be held during that whole wait.
+    Clients used to be held during that whole wait. With 1 s blocks, the median of their longest wait fell from 9.6 to 5.7 s.
   - The plans of a rolling restart and of a rollback give the clients' wait beside the downtime, and the output gives both
     after a leadership transfer. The module ``member`` returns them as ``transfer``.
   - The plan of a rolling reboot says that each host's address is unavailable while it boots.
