@@ -13,7 +13,7 @@ from .._clients.closed_ports import close_ports
 from .._clients.execution_unit import read_execution_unit
 from .._facts.wrapper import node_process
 from .._node import flags
-from .._system import nftables, systemd
+from .._system import nftables, systemd, tools
 from .._system.errors import HaError
 from .._system.procfs import listening_sockets, listening_sockets_of
 from .restore_plan import Plan
@@ -24,15 +24,17 @@ _EXTRA_S = 120
 @contextlib.contextmanager
 def refuse_clients(plan: Plan) -> t.Iterator[None]:
     """Start the node and its execution client in this context. Their client ports stay closed after it."""
-    if plan.node_ports is None:
+    if plan.node_ports is None or not tools.find("nft"):  # a missing tool must not prolong the outage
         yield
         return
     execution = flags.execution_client(plan.node["application_flags"])
     member = plan.member._replace(profile={**plan.member.profile, "execution": execution})
     if plan.execution_client:
+        ports = []
         with contextlib.suppress(HaError):  # the proxy would not be set up for such a client either
-            client = read_execution_unit(member, plan.execution_client.unit)
-            close_ports(member, sorted(client.rpc_ports), closes_local=False, check=False)
+            ports = sorted(read_execution_unit(member, plan.execution_client.unit).rpc_ports)
+        if ports:
+            close_ports(member, ports, closes_local=False, check=False)
         yield
     else:
         # A backup does not say where the application listens.
