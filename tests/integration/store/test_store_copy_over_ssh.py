@@ -78,7 +78,7 @@ class Share:
         key, source = key or self.key, source or self.source
         return transfer.copy(target, source, READER, key, self.state, 60, changed=changed, run=run)
 
-    def ssh(self, *command: str, key: str = "", user: str = "daemon") -> subprocess.CompletedProcess[bytes]:
+    def ssh(self, *command: str, key: str = "", user: str = transfer.LOGIN) -> subprocess.CompletedProcess[bytes]:
         argv = transfer._ssh_command(self.source._replace(user=user), READER, key or self.key, "")[:-1]
         return subprocess.run(
             [*argv, *command], stdin=subprocess.DEVNULL, capture_output=True, timeout=120, check=False
