@@ -14,10 +14,8 @@ import typing as t
 
 from .._member.client_proxy import proxy_table, record_path
 from .._member.member import Member
-from .._system import files, systemd
-from .._system.nftables import load_rules
+from .._system import systemd
 from .._system.process import run
-from .._system.trusted_path import parent
 from . import proxy, proxy_rules, proxy_units
 from .proxy_host import read_fixed_uid
 
@@ -39,12 +37,7 @@ def close_ports(member: Member, ports: t.Sequence[int], *, closes_local: bool, c
     if not changed and systemd.active_state(timer) == "active" and _is_loaded(unit):
         return []
     if not check:
-        systemd.stop(timer)  # so that the next run finishes the job if this one dies
-        for path, data in changed.items():
-            files.make_dirs(parent(path), mode=0o755)
-            files.write_atomic(path, data, mode=0o644)
-        load_rules(rules)
-        proxy.keep_rules_loaded(unit)
+        proxy.install_rules(unit, rules, changed)
     return [f"refuse clients on TCP port {', '.join(map(str, ports))} until this host has its proxy"]
 
 

@@ -254,13 +254,8 @@ def enable(member: Member, proxy: Proxy, *, check: bool) -> list[str]:
         return []
     if not check:
         installed = read_proxy(unit)
-        systemd.stop(timer)  # so that the next run finishes the job if this one dies
-        for path, data in changed.items():
-            files.make_dirs(parent(path), mode=0o755)
-            files.write_atomic(path, data, mode=0o644)
-        files.remove_files(unfit)
-        _load_rules(unit, rules, installed if installed and proxy.routes_members != installed.routes_members else None)
-        keep_rules_loaded(unit)
+        paused = installed if installed and proxy.routes_members != installed.routes_members else None
+        install_rules(unit, rules, changed, obsolete=unfit, paused=paused)
         _require_intercepted(member, proxy)
     return [
         *(f"write {path}" for path in changed),
@@ -269,17 +264,29 @@ def enable(member: Member, proxy: Proxy, *, check: bool) -> list[str]:
     ]
 
 
-def keep_rules_loaded(unit: str) -> None:
+def install_rules(
+    unit: str,
+    rules: str,
+    changed: t.Mapping[TrustedPath, bytes],
+    *,
+    obsolete: t.Sequence[TrustedPath] = (),
+    paused: Proxy | None = None,
+) -> None:
+    """Write the ``changed`` files, load the rules, and keep them loaded.
+
+    ``paused``: a proxy whose rules let requests of the other members pass, which the new ones would reset.
+    """
     timer = proxy_units.rules_timer(unit)
-    systemd.enable(service_unit(PROXY_RULES, unit), timer)
-    systemd.start(timer)
-
-
-def _load_rules(unit: str, rules: str, paused: Proxy | None) -> None:
-    """``paused``: a proxy whose rules let requests of the other members pass, which the new ones would reset."""
+    systemd.stop(timer)  # so that the next run finishes the job if this one dies
+    for path, data in changed.items():
+        files.make_dirs(parent(path), mode=0o755)
+        files.write_atomic(path, data, mode=0o644)
+    files.remove_files(obsolete)
     with proxy_rules.pause_new_connections(unit, paused):
         time.sleep(_IN_FLIGHT_S if paused else 0)
         load_rules(rules)
+    systemd.enable(service_unit(PROXY_RULES, unit), timer)
+    systemd.start(timer)
 
 
 def _require_intercepted(member: Member, proxy: Proxy) -> None:
