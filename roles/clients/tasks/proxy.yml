@@ -15,7 +15,7 @@
     file: read.yml
   when: clients_checked.needs_keys or clients_checked.replaces_keys
 
-- name: Hand the closed ports of a new host to its proxy
+- name: Start the proxy on the new members, and open their client ports
   evnode.sequencer_ha.client_path:
     state: proxy_opened
   any_errors_fatal: true

@@ -38,7 +38,7 @@
     - name: Reboot the host and wait until the member is in sync
       when: restart_reboots and restart_joined is not failed
       block:
-        - name: Check that the run still holds the lock
+        - name: Renew the run lock before the reboot
           evnode.sequencer_ha.run_lock:
             state: renewed
             unit: "{{ evnode_unit }}"
