@@ -3,15 +3,15 @@
 version: 3
 images:
   base_image:
-    name: fedora:42
+    name: fedora:42 # Python 3.13
 dependencies:
   python_interpreter:
     package_system: python3
   ansible_core:
-    package_pip: ansible-core>=2.16
+    package_pip: ansible-core==2.22.0 # the version in requirements.txt for the image's Python
   ansible_runner:
     package_pip: ansible-runner
-  python: [netaddr]
+  python: ../requirements.txt
   galaxy:
     collections:
       - name: https://git.example.com/sequencer_ha.git # your copy of this repository
