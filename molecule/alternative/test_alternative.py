@@ -20,9 +20,10 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._plan.plan import shorten
 from lab import fleet, machine
 from lab.settings import Host, Settings
-from lab.testkit import history
-from lab.testkit.awx import Workflow
+from lab.testkit import history, power
+from lab.testkit.awx import Awx
 from lab.testkit.clients import Client
+from lab.testkit.disk import runtime_state
 from lab.testkit.playbook import Controller, ansible_binary
 from lab.testkit.tarball import build_tarball, install_tarball
 
@@ -47,13 +48,12 @@ def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
 
 
 @pytest.fixture(scope="module")
-def workflow(lab: Settings, directory: Path) -> Workflow:
-    """A workflow whose plan job has run and been approved."""
-    result = Workflow(lab, directory / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
-    code, output = result.job("plan", "preflight,plan")
-    assert code == 0, output
-    assert "Cutover: stop" in output
-    assert f"evnode_approved_plan={shorten(result.artifacts['evnode_approved_plan'])}" in output
+def workflow(lab: Settings, directory: Path) -> Awx:
+    """A workflow whose plan job has run."""
+    result = Awx(lab, directory / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
+    outcome = result.plan()
+    assert outcome.code == 0 and "Cutover: stop" in outcome.text, outcome.tail()
+    assert f"evnode_approved_plan={shorten(result.artifacts['evnode_approved_plan'])}" in outcome.text
     return result
 
 
@@ -63,18 +63,17 @@ def client(lab: Settings) -> Client:
 
 
 @pytest.fixture(scope="module")
-def migration(lab: Settings, workflow: Workflow, client: Client) -> int:
+def migration(lab: Settings, workflow: Awx, client: Client) -> int:
     """Run the approved plan, and return the height at which the traffic started."""
     first = history.height(lab, lab.hosts[0]) or 0
     with client:
-        code, output = workflow.job("migrate")
-    assert code == 0, output
-    assert "TASK [" not in output, output
+        outcome = workflow.approve()
+    assert outcome.code == 0 and "TASK [" not in outcome.text, outcome.tail()
     return first
 
 
 def test_installed_collection_has_the_same_plan_as_the_checkout(
-    lab: Settings, directory: Path, installed: Controller, workflow: Workflow
+    lab: Settings, directory: Path, installed: Controller, workflow: Awx
 ) -> None:
     """It is set up as in the README, with two variables and no ansible.cfg."""
     from_tarball = Controller(
@@ -84,13 +83,13 @@ def test_installed_collection_has_the_same_plan_as_the_checkout(
         ansible=ansible_binary("ansible-playbook", NEWEST),
         cwd=directory / "empty",
         collections=directory / "collections",
-        settings={"evnode_intake_ports": workflow.artifacts["evnode_intake_ports"]},
+        settings=workflow.settings,
     )
     del from_tarball.environment["ANSIBLE_CONFIG"]
     from_tarball.environment["ANSIBLE_STDOUT_CALLBACK"] = "evnode.sequencer_ha.stages"
     from_tarball.environment["ANSIBLE_CALLBACKS_ENABLED"] = "evnode.sequencer_ha.report"
     # The order of the members is part of the fingerprint.
-    shutil.copy(workflow.directory / "inventory" / "hosts.yml", from_tarball.inventory)
+    shutil.copy(workflow.inventory, from_tarball.inventory)
     outcome = from_tarball.run_tags("preflight,plan")
     report = from_tarball.report()
     assert report["plan"]["fingerprint"] == workflow.artifacts["evnode_approved_plan"]
@@ -99,7 +98,7 @@ def test_installed_collection_has_the_same_plan_as_the_checkout(
 
 
 def test_cluster_continues_at_the_next_block(
-    lab: Settings, workflow: Workflow, migration: int, note: Callable[[str], None]
+    lab: Settings, workflow: Awx, migration: int, note: Callable[[str], None]
 ) -> None:
     artifacts, receipt = workflow.artifacts, history.receipt(lab, lab.hosts[0])
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
@@ -110,13 +109,13 @@ def test_cluster_continues_at_the_next_block(
     note(f"members on {protocol}")
 
 
-def test_the_report_outlives_the_job(workflow: Workflow, migration: int, note: Callable[[str], None]) -> None:
+def test_the_report_outlives_the_job(workflow: Awx, migration: int, note: Callable[[str], None]) -> None:
     newest = max(workflow.reports.glob("*.json"))
     report = json.loads(newest.read_text(encoding="utf-8"))
     assert report["plan"]["approved"]
     assert report["handovers"][0]["height"] == workflow.artifacts["evnode_last_block"]
     assert newest.with_suffix(".html").exists()
-    events = list((workflow.directory / "artifacts" / "migrate" / "job_events").glob("*.json"))
+    events = list(workflow.directory.glob("artifacts/*-migrate/job_events/*.json"))
     note(f"AWX: {len(events)} events, {sum(event.stat().st_size for event in events) >> 10} KiB")
     shutil.rmtree(workflow.directory / "artifacts")
 
@@ -153,6 +152,36 @@ def test_units_start_at_boot(lab: Settings, migration: int, hosts: dict[str, Any
             assert host.file(path).mode & 0o007 == 0, f"{member.name}: {path}"
 
     fleet.run_on_each(lab.hosts, check)
+
+
+def test_survey_answers_reach_the_playbook_as_texts(lab: Settings, workflow: Awx, migration: int) -> None:
+    """The earlier jobs have left evnode_leader and a fingerprint behind."""
+    leader = power.wait_for_leader(lab)
+    successor, other = (host for host in lab.hosts if host != leader)
+    moved = workflow.launch_as_next_node("evnode: lead", evnode_successor=successor.name)
+    assert moved.code == 0 and power.wait_for_leader(lab) == successor, moved.tail()
+
+    before = {host.name: runtime_state(lab, host)["MainPID"] for host in lab.hosts}
+    restarted = workflow.launch("evnode: restart", evnode_restart=f"{leader.name},{other.name}", evnode_reboot="false")
+    assert restarted.code == 0, restarted.tail()
+    assert [host for host in lab.hosts if runtime_state(lab, host)["MainPID"] == before[host.name]] == [successor]
+
+
+def test_the_repair_template_applies_no_changed_setting(workflow: Awx, migration: int) -> None:
+    with workflow.edited_inventory(evnode_environment={"GOMEMLIMIT": "2GiB"}):
+        refused = workflow.launch("evnode: repair")
+    assert refused.code != 0 and "approve" in refused.text and "Nothing was changed" in refused.text, refused.tail()
+
+
+def test_the_workflow_replaces_a_wiped_host(lab: Settings, workflow: Awx, migration: int) -> None:
+    lost, receipt = lab.hosts[1], history.receipt(lab, lab.hosts[0])
+    fleet.replace(lab, lost)
+    planned = workflow.plan(evnode_wiped=lost.name)
+    assert planned.code == 0 and workflow.artifacts["evnode_approved_plan"], planned.tail()
+    replaced = workflow.approve()
+    assert replaced.code == 0, replaced.tail()
+    assert history.receipt(lab, lab.hosts[0]) == receipt, "a new cluster was created"
+    assert history.mode(lab, lost) == "raft" and workflow.artifacts["evnode_health"] == "healthy", replaced.tail()
 
 
 def test_lost_joiner_is_replaced_by_the_same_command(

@@ -16,6 +16,7 @@ from pathlib import Path
 from ansible import context
 
 from ...module_utils._system.playbook import playbook_command
+from .awx_templates import describe_answers, describe_job, describe_launch
 
 _PLAYBOOK = "migrate.yml"
 _NO_BREAK = "\N{NO-BREAK SPACE}"
@@ -23,6 +24,10 @@ _MANUAL = re.compile(r"(?<![\w/])docs/[\w/-]+\.md")
 # Ansible evaluates templates in -e, also after a "#jinja2:" header with other delimiters. Before that, it decodes
 # escapes such as \x7b, and it does not read quotes as a shell does. So only known characters are allowed.
 _NOT_LITERAL = re.compile(r"[^\w @%+=:,./~-]")
+# An option in a sentence. Its value may be a placeholder such as <chain ID>, and does not end with punctuation.
+_OPTION = re.compile(r" -e (evnode_\w+)=(<[^<>]+>|\S*[^\s.,;)])")
+_OPTIONS = rf"(?:{_OPTION.pattern})"
+_TEMPLATE_NAME = re.compile(r'"evnode: [^"]+"')
 _INSTALLED = "evnode.sequencer_ha."
 _PLAYBOOKS = Path(__file__).resolve().parents[3] / "playbooks"
 _FILE_OPTIONS = {
@@ -36,18 +41,19 @@ def typed_command(*tags: str, **variables: str) -> str:
     """Return the command of this run with other tags, or without any, and with these extra variables.
 
     The run's own are left out: they may contain a secret, and those meant for a single run must not be repeated.
+    In an AWX job, return the template to launch and its survey answers.
     """
-    assignments = [format_assignment(name, value) for name, value in variables.items()]
     if _is_job():
-        job = f"this job with the job tags {','.join(tags)}" if tags else "this job without job tags"
-        return " and the variable ".join([job, *assignments])
+        # A survey takes an answer as it is, without quotes.
+        answers = {name: value if is_literal(value) else "VALUE" for name, value in variables.items()}
+        return describe_launch(tags, answers)
     if len(tags) == 1 and _names_playbooks() and _has_playbook(tags[0]):
         before, _migrate, after = _playbook().rpartition("migrate")
         words = [before + tags[0] + after, *_options()]
     else:
         words = [_playbook(), *_options(), *(["--tags", ",".join(tags)] if tags else [])]
-    for assignment in assignments:
-        words += ["-e", assignment]
+    for name, value in variables.items():
+        words += ["-e", format_assignment(name, value)]
     return shlex.join(["ansible-playbook", *words])
 
 
@@ -69,21 +75,38 @@ def make_literal(value: str) -> str:
 
 def own_command() -> str:
     """Return the command that has started this run, without its extra variables."""
-    tags = sorted({*context.CLIARGS.get("tags", ())} - {"all"})
+    tags = _own_tags()
     if _is_job():
-        return typed_command(*tags)
+        return describe_job(tags)  # several templates have the same tags
     playbooks = context.CLIARGS.get("args") or [_PLAYBOOK]
     return shlex.join(["ansible-playbook", *playbooks, *_options(), *(["--tags", ",".join(tags)] if tags else [])])
 
 
 def resolve_commands(message: str) -> str:
     """Return a host's message with each ``playbook_command`` in the form of this run."""
+    if _is_job():
+        return _resolve_for_job(message)
     if _INSTALLED not in message:
         return message
     for path in _PLAYBOOKS.glob("*.yml"):
         typed = typed_command() if path.name == _PLAYBOOK else typed_command(path.stem)
         message = message.replace(playbook_command(path.stem), typed)
     return message
+
+
+def _resolve_for_job(message: str) -> str:
+    """Replace commands with templates, and options such as "add -e NAME=VALUE" with survey answers."""
+
+    def replace_command(found: re.Match[str]) -> str:
+        tags = [] if found["playbook"] == "migrate" else [found["playbook"]]
+        return describe_launch(tags, dict(_OPTION.findall(found[0])))
+
+    def replace_options(found: re.Match[str]) -> str:
+        return f" {describe_answers(_own_tags(), dict(_OPTION.findall(found[0])))}"
+
+    command = re.escape(playbook_command("NAME")).replace("NAME", r"(?P<playbook>\w+)")
+    message = re.sub(f"{command}{_OPTIONS}*", replace_command, message)
+    return re.sub(f"{_OPTIONS}+", replace_options, message)
 
 
 def localize(message: str) -> str:
@@ -102,7 +125,10 @@ def ends_with_command(text: str) -> bool:
 
 def wrap(text: str, width: int, first_indent: str = "", indent: str = "") -> list[str]:
     """Wrap at spaces only, and never within a command, so that commands, host names and paths can be copied."""
-    text = _command_syntax().sub(lambda found: found[0].replace(" ", _NO_BREAK), text)
+    if _is_job():
+        text = _resolve_for_job(text)  # a line break would separate options that belong together
+    for unbreakable in (_command_syntax(), _TEMPLATE_NAME):
+        text = unbreakable.sub(lambda found: found[0].replace(" ", _NO_BREAK), text)
     lines = textwrap.wrap(
         text.replace(" -e ", f" -e{_NO_BREAK}"),
         width,
@@ -124,6 +150,10 @@ def _command_syntax() -> re.Pattern[str]:
 def _is_job() -> bool:
     """Return whether ansible-runner has started this run, as in AWX, which has no command line."""
     return "ORIGINAL_STDOUT_CALLBACK" in os.environ
+
+
+def _own_tags() -> list[str]:
+    return sorted({*context.CLIARGS.get("tags", ())} - {"all"})
 
 
 def _names_playbooks() -> bool:

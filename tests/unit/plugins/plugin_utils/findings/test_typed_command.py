@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.type
     localize,
     own_command,
     typed_command,
+    wrap,
 )
 from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, closing, cluster
 
@@ -68,9 +69,82 @@ def test_commands_of_the_controller_and_of_hosts_have_the_form_of_the_run(start,
     assert reasons[0]["remedy"] == f"To fix it, run ansible-playbook {restart}"
 
 
-def test_a_job_has_no_command_line(monkeypatch):
+@pytest.fixture
+def start_job(monkeypatch):
+    def start_run(*tags):
+        monkeypatch.setattr(context, "CLIARGS", {"args": ["migrate.yml"], "tags": tags or ["all"]})
+
     monkeypatch.setenv("ORIGINAL_STDOUT_CALLBACK", "")
-    assert typed_command("lead", to="b") == "this job with the job tags lead and the variable to=b"
+    start_run()
+    return start_run
+
+
+@pytest.mark.usefixtures("start_job")
+@pytest.mark.parametrize(
+    ("tags", "variables", "expected"),
+    [
+        ([], {}, 'the workflow "evnode: plan, approve, migrate"'),
+        (["preflight"], {}, 'the template "evnode: plan"'),
+        (["repair"], {}, 'the template "evnode: repair"'),
+        (["lead"], {"evnode_leader": "b"}, 'the template "evnode: lead" (survey: evnode_successor=b)'),
+        (["halt"], {"evnode_halt": "my chain"}, 'the template "evnode: halt" (survey: evnode_halt=my chain)'),
+        (["restart"], {"evnode_program": "FILE"}, 'the template "evnode: upgrade" (survey: evnode_program=FILE)'),
+        (
+            ["rollback"],
+            {"evnode_rollback_lost": "a,b"},
+            'the template "evnode: back to the single sequencer" (survey: evnode_rollback_lost=a,b)',
+        ),
+        (
+            ["rollback"],
+            {"evnode_rollback_trust": "c", "evnode_rollback_lost": "a"},
+            'the template "evnode: forced rollback" (survey: evnode_rollback_trust=c and evnode_rollback_lost=a)',
+        ),
+        (
+            ["restore"],
+            {"evnode_restore_from": "/b"},
+            "a job with the job tags restore and evnode_restore_from=/b (no template: ask an AWX administrator)",
+        ),
+    ],
+)
+def test_a_job_names_the_template_and_its_answers(tags, variables, expected):
+    assert typed_command(*tags, **variables) == localize(expected) == expected
+
+
+@pytest.mark.usefixtures("start_job")
+def test_a_job_names_the_template_for_the_command_of_a_host():
+    message = (
+        f"Run {playbook_command('rebuild')} -e evnode_rebuild=b -e evnode_seed=copy. Or {playbook_command('migrate')}"
+    )
+    rebuild = typed_command("rebuild", evnode_rebuild="b", evnode_seed="copy")
+    assert localize(message) == f"Run {rebuild}. Or {typed_command()}"
+
+
+@pytest.mark.parametrize(
+    ("tags", "answer", "place"),
+    [
+        ("rollback", "evnode_rollback_trust=node-1.example", 'the survey of the template "evnode: forced rollback"'),
+        ("rebuild", "evnode_seed=copy", 'the survey of the template "evnode: rebuild"'),
+        ("preflight,plan", "evnode_seed=copy", 'the survey of the workflow "evnode: plan, approve, migrate"'),
+        ("status", "evnode_wiped=b", 'the survey of the workflow "evnode: plan, approve, migrate"'),
+        ("halt", "evnode_take_over=true", 'the survey of the template "evnode: take over the run lock"'),
+        ("resume", "evnode_halt=<chain ID>", 'the survey of the template "evnode: resume"'),
+        ("all", "evnode_allow_unguarded=true", "no survey: ask an AWX administrator"),
+    ],
+)
+def test_a_job_says_where_to_enter_an_option(start_job, tags, answer, place):
+    start_job(*tags.split(","))
+    assert localize(f"Add -e {answer}. Then wait.") == f"Add {answer} (in {place}). Then wait."
+
+
+def test_wrapping_keeps_the_name_of_a_template_on_one_line(start_job):
+    start_job("rollback")
+    lines = wrap("Or pass -e evnode_rollback_trust=c -e evnode_rollback_lost=a to continue.", 20)
+    assert '"evnode: forced rollback")' in lines and " ".join(lines).count("survey") == 1
+
+
+def test_a_job_reports_its_own_tags_and_guesses_no_template(start_job):
+    start_job("rollback")
+    assert own_command() == "a job with the job tags rollback"
 
 
 def test_a_command_in_a_table_survives_the_shell_and_ansible(start):
@@ -87,7 +161,7 @@ def test_a_command_in_a_table_survives_the_shell_and_ansible(start):
 def test_a_value_that_ansible_would_not_take_literally_is_left_out(monkeypatch, value, is_job):
     if is_job:
         monkeypatch.setenv("ORIGINAL_STDOUT_CALLBACK", "")
-    assert typed_command("restore", home=value).endswith(" home=VALUE")
+    assert "home=VALUE" in typed_command("restore", home=value).split()
 
 
 @pytest.mark.parametrize("value", ["file:///opt/a-1.0+b/évnode", "a b=c", " a,b@c%20~ "])
