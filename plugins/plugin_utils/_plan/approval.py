@@ -16,12 +16,11 @@ from .._clients.hosts import wants_peers
 from .._clients.path import describe_routing
 from .._clients.peers import will_be_peered
 from .._clients.proxy import plan_proxy
-from .._config.changes import planned_choices
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
 from .._findings.typed_command import typed_command
 from .._preflight.client import client_unit, clients
-from .._preflight.evidence import inspected_hosts, inventory_flags, rtt_measurements
+from .._preflight.evidence import inspected_hosts, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
 from .._run.maintenance import in_maintenance, refusal
@@ -31,9 +30,11 @@ from .._run.run import Run
 from .._run.running_nodes import settings_of
 from .._run.specs import specs
 from .._run.vault import Verbatim
+from .cluster_changes import find_changed_settings
 from .copy_stop import plan_seed_stop
+from .fingerprints import CLUSTER_STATES, current_fingerprint, find_mismatch, read_choices
 from .footprint import read_footprint
-from .plan import Plan, PlanInputs, build_plan, changed_parts, expand, shorten
+from .plan import Plan, PlanInputs, build_plan, shorten
 from .text import format_next_command, format_plan, wrap_sentences
 
 
@@ -65,7 +66,10 @@ class PlanResult(t.TypedDict):
 def plan_run(run: Run) -> PlanResult:
     """Return ``steps``, ``failures``, ``pauses`` and ``fingerprint``. Raises HaError if another was approved."""
     _refuse_without_node(run)
-    chain = run.chain
+    chain, is_repair = run.chain, "repair" in run.tags.selected
+    # A repair starts the stopped members first. A plan on a cluster replaces the fingerprint that AWX has passed on.
+    if not is_repair and (chain["changes"] or chain["state"] == "single"):
+        _require_approval(run)
     sequencer, members = run.sequencer_profile, chain["cluster"]["members"]
     round_trip_ms = max_rtt_ms(peer for peers in rtt_measurements(run).values() for peer in peers)
     facts = inspected_hosts(run)
@@ -107,26 +111,10 @@ def plan_run(run: Run) -> PlanResult:
         "changing_bytes": sum(int(part.get("changing_bytes") or 0) for part in copied),
         "stop": plan_seed_stop(run) if chain["seed"] == "copy" else None,
         "bandwidth": run.settings.get("evnode_copy_bandwidth"),
-        # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from it by guessing.
-        "choices": run.settings.hide(
-            {
-                **{rules.planned: run.settings.get(name) for name, rules in RULES.items() if rules.planned},
-                **planned_choices(run),
-                **_proxy_choices(run),
-                "application_flags": inventory_flags(run),
-                "seed": " from ".join(filter(None, (chain["seed"], run.settings.get("evnode_seed_from")))),
-            }
-        ),
+        "choices": read_choices(run, chain["seed"]),
     }
-    migration_plan = build_plan(sequencer, members, options)
-    approved = expand(str(run.settings.get("evnode_approved_plan") or ""), migration_plan.fingerprint)
-    changed = changed_parts(approved, migration_plan.fingerprint) if approved and chain["state"] == "single" else []
-    if changed:
-        raise HaError(
-            f"The plan differs from the approved one in: {', '.join(changed)}. Nothing was changed. Review it "
-            f"with {typed_command('plan')} and without evnode_approved_plan, then approve the new fingerprint. "
-            f"Approved: {approved}, current: {migration_plan.fingerprint}"
-        )
+    migration_plan = build_plan(sequencer, members, options)._replace(fingerprint=current_fingerprint(run))
+    approved = _approved_plan(run)
     pauses: dict[str, DowntimeRange] = {
         way: {"low": pause.low, "high": pause.high} for way, pause in migration_plan.pauses.items()
     }
@@ -142,9 +130,41 @@ def plan_run(run: Run) -> PlanResult:
         "expected": migration_plan.expected,
         "settings": f"Your settings: {settings}.",
         "pauses": pauses,
-        "approved": approved == migration_plan.fingerprint,
-        "stats": {"evnode_approved_plan": migration_plan.fingerprint} if pauses else {},
+        "approved": bool(approved) and _is_approved(run, approved, migration_plan.fingerprint),
+        "stats": {} if is_repair else {"evnode_approved_plan": migration_plan.fingerprint},
     }
+
+
+def _approved_plan(run: Run) -> str:
+    return str(run.settings.get("evnode_approved_plan") or "")
+
+
+def _is_approved(run: Run, approved: str, current: str) -> bool:
+    if run.chain["state"] in ("committed", "cluster") and not find_changed_settings(run):
+        return approved in (current, shorten(current))  # this plan needs no approval, so any text passes
+    return find_mismatch(run, approved) is None
+
+
+def _require_approval(run: Run) -> None:
+    """Raise HaError if a fingerprint is given, and the run would make a change that it does not cover."""
+    approved = _approved_plan(run)
+    mismatch = find_mismatch(run, approved) if approved else None
+    if mismatch is None:
+        return
+    chain, current = run.chain, current_fingerprint(run)
+    changes = list(mismatch.settings)
+    if chain["state"] == "regroup":
+        changes.insert(0, "the members of the cluster")
+    elif chain["state"] == "replace":
+        changes.insert(0, f"the host of {', '.join(chain['joining'])}")
+    summary = f" It changes {', '.join(changes)}." if changes else ""
+    # A repair may have started stopped members by now.
+    outcome = "No setting was changed" if "repair" in run.tags.selected else "Nothing was changed"
+    raise HaError(
+        f"The plan differs from the approved one in: {', '.join(mismatch.parts)}.{summary} {outcome}. Review it "
+        f"with {typed_command('plan')} and without evnode_approved_plan, then approve the new fingerprint. "
+        f"Approved: {approved}, current: {current}"
+    )
 
 
 def _advise_on_self_repair(run: Run, facts: t.Mapping[str, HostFacts]) -> str:
@@ -170,31 +190,26 @@ def _advise_on_self_repair(run: Run, facts: t.Mapping[str, HostFacts]) -> str:
     )
 
 
-def _proxy_choices(run: Run) -> dict[str, object]:
-    """Nothing for a feature that is off, so that the fingerprints of earlier releases stay valid."""
-    if not run.settings.get("evnode_client_proxy"):
-        return {}
-    choices: dict[str, object] = {"proxy_ports": run.settings.get("evnode_proxy_ports")}
-    if run.sequencer_profile["execution"] and run.settings.get("evnode_proxy_local_filters"):
-        choices["local_filters"] = True
-    return choices
-
-
 def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str], list[str]]:
     """Return the whole plan and the lines to print: only the headline in a run that continues to apply the plan."""
     steps = [step for step in migration_plan.steps if step not in migration_plan.headline]
+    changes = find_changed_settings(run) if run.chain["state"] in CLUSTER_STATES else []
     rows = [*migration_plan.rows, ["Your settings", settings]]
+    if changes:
+        rows.append(["New settings", ", ".join(changes)])
     # Mask secrets first: one that is wrapped over two lines would not be recognized.
     headline, rows, steps, failures = run.settings.hide([migration_plan.headline, rows, steps, migration_plan.failures])
     text = format_plan(headline, rows, steps, failures)
     if run.tags.selects_all and not run.variable("ansible_check_mode"):
         return text, wrap_sentences(headline)
     states = (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {}
-    if run.chain["state"] == "cluster" and not any(state["changes"] or state["drift"] for state in states.values()):
+    has_work = changes or any(state["changes"] or state["drift"] for state in states.values())
+    if run.chain["state"] == "cluster" and not has_work:
         return text, text
+    needs_approval = migration_plan.pauses or changes or run.chain["state"] == "replace"
     return text, text + format_next_command(
         typed_command(),
-        shorten(migration_plan.fingerprint) if migration_plan.pauses else None,
+        shorten(migration_plan.fingerprint) if needs_approval else None,
         has_extra_vars=run.values["has_extra_vars"],
     )
 
@@ -236,8 +251,15 @@ def check_start(run: Run) -> None:
     # Only here, because a run without tags has to start the other stopped members first.
     if chain["changes"] and chain["state"] != "single" and in_maintenance(run):
         raise refusal(run, "This run would change it, or the membership.")
-    if run.settings.get("evnode_approved_plan"):
-        plan_run(run)
+    if _is_bound_by_approval(run):
+        _require_approval(run)
+
+
+def _is_bound_by_approval(run: Run) -> bool:
+    """Only the changing stages are, because AWX passes an old fingerprint to every later job of a workflow."""
+    if not run.chain["changes"] or any(run.results.by_member(Result.ROLLBACK_STATUS).values()):
+        return False  # an action, or the rollback within a migration
+    return run.chain["state"] != "single" or "repair" not in run.tags.selected
 
 
 def _refuse_without_node(run: Run) -> None:

@@ -46,17 +46,23 @@ class Choices(t.TypedDict, total=False):
     config: Mapping[str, object]
 
 
-class PlanInputs(t.TypedDict):
+class FingerprintInputs(t.TypedDict):
+    """``choices``: all settings that change what the run does."""
+
+    state: ChainState
+    choices: Choices
+
+
+class PlanInputs(FingerprintInputs):
     """Input of the plan, from discovery (see ``ChainFacts``), preflight and the inventory.
 
     ``following``: the joiners that already follow the chain. ``new_clients``: the step that installs execution clients.
     ``store_bytes`` and ``client_bytes``: the sizes of the copied data, None if unknown or not copied.
     ``checkpoint_bytes``: the disk space that a copy needs on its source. ``changing_bytes``: what has to be copied
     while the source is stopped. ``is_peered``: whether the execution clients pass transactions on to each other.
-    ``self_repair_advice``: a setting that self-repair lacks. ``choices``: all settings that change what the run does.
+    ``self_repair_advice``: a setting that self-repair lacks.
     """
 
-    state: ChainState
     joining: Sequence[str]
     hosts_without_config: Sequence[str]
     waiting: Sequence[str]
@@ -82,7 +88,6 @@ class PlanInputs(t.TypedDict):
     changing_bytes: int
     stop: StopPolicy | None
     bandwidth: float | None
-    choices: Choices
 
 
 # Values that the cluster is built from, by part of the fingerprint. None of them changes as the chain grows.
@@ -226,18 +231,22 @@ def failures(members: Sequence[MemberFacts]) -> list[str]:
     ]
 
 
-def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: PlanInputs) -> str:
-    """Return an identifier of this plan. It has a digest for each part, which shows where two plans differ."""
+def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: FingerprintInputs) -> str:
+    """Return an identifier of a migration. It has a digest for each part, which shows where two plans differ."""
     parts: dict[str, object] = {name: {key: profile.get(key) for key in keys} for name, keys in _PARTS.items()}
     parts["members"] = [{key: member.get(key) for key in _MEMBER} for member in members]
     # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from its digest by guessing.
     choices = mask_settings(options["choices"])
     flags = {name: mask_arguments(arguments) for name, arguments in (choices.get("application_flags") or {}).items()}
     parts["choices"] = {"state": options["state"], **choices, "application_flags": flags}
-    return _SEPARATOR.join(f"{name}-{_digest(value)}" for name, value in sorted(parts.items()))
+    return join_parts({name: digest(value) for name, value in sorted(parts.items())})
 
 
-def _digest(value: object) -> str:
+def join_parts(digests: Mapping[str, str]) -> str:
+    return _SEPARATOR.join(f"{name}-{value}" for name, value in digests.items())
+
+
+def digest(value: object) -> str:
     return hashlib.sha256(json.dumps(value, sort_keys=True, default=str).encode()).hexdigest()[:10]
 
 
@@ -255,6 +264,14 @@ def expand(approved: str, current: str) -> str:
         return approved
     parts = zip(names, digests, strict=True)
     return _SEPARATOR.join(f"{name}-{base64.b32decode(digest.upper()).hex()}" for name, digest in parts)
+
+
+def read_digests(text: str) -> list[str]:
+    """Return the digests of a fingerprint in either form, in their order; none if the text is no fingerprint."""
+    if re.fullmatch("([a-z2-7]{8})+", text):
+        return re.findall(".{10}", base64.b32decode(text.upper()).hex())
+    parts = [re.fullmatch("[a-z]+-((?:[0-9a-f]{10})+)", part) for part in text.split(_SEPARATOR)]
+    return re.findall(".{10}", "".join(part[1] for part in parts if part)) if all(parts) else []
 
 
 def changed_parts(approved: str, now: str) -> list[str]:

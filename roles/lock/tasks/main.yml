@@ -1,4 +1,14 @@
 ---
+- name: Read the client path for the plan approval
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.plan
+    tasks_from: client_path.yml
+    rolespec_validate: false
+  when:
+    - evnode_approved_plan | default('', true) | string | length > 0 and clients_read is not defined
+    - discovery_chain.changes and discovery_chain.state not in ['single', 'unknown']
+    - evnode_client_parts | length > 0
+
 - name: Check block production and the plan approval
   evnode.sequencer_ha.decide:
     about: check_start

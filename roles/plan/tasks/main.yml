@@ -7,6 +7,11 @@
     discovery_chain.state not in ['single', 'unknown']
     or (discovery_chain.state == 'single' and hostvars[evnode_sequencer_host].evnode_config_overrides | default({}, true) | length > 0)
 
+- name: Read the client path of the cluster
+  ansible.builtin.include_tasks:
+    file: client_path.yml
+  when: clients_read is not defined and discovery_chain.state not in ['single', 'unknown'] and evnode_client_parts | length > 0
+
 - name: Build the plan
   evnode.sequencer_ha.decide:
     about: plan_run
