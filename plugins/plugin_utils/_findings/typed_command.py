@@ -43,7 +43,7 @@ def typed_command(*tags: str, **variables: str) -> str:
     The run's own are left out: they may contain a secret, and those meant for a single run must not be repeated.
     In an AWX job, return the template to launch and its survey answers.
     """
-    if _is_job():
+    if is_job():
         # A survey takes an answer as it is, without quotes.
         answers = {name: value if is_literal(value) else "VALUE" for name, value in variables.items()}
         return describe_launch(tags, answers)
@@ -76,7 +76,7 @@ def make_literal(value: str) -> str:
 def own_command() -> str:
     """Return the command that has started this run, without its extra variables."""
     tags = _own_tags()
-    if _is_job():
+    if is_job():
         return describe_job(tags)  # several templates have the same tags
     playbooks = context.CLIARGS.get("args") or [_PLAYBOOK]
     return shlex.join(["ansible-playbook", *playbooks, *_options(), *(["--tags", ",".join(tags)] if tags else [])])
@@ -84,7 +84,7 @@ def own_command() -> str:
 
 def resolve_commands(message: str) -> str:
     """Return a host's message with each ``playbook_command`` in the form of this run."""
-    if _is_job():
+    if is_job():
         return _resolve_for_job(message)
     if _INSTALLED not in message:
         return message
@@ -113,7 +113,7 @@ def localize(message: str) -> str:
     """Return a text with commands in the form of this run, and with manual paths that exist from here."""
     message = resolve_commands(message)
     # The paths of an execution environment mean nothing to the reader of a job.
-    if _is_job() or not context.CLIARGS.get("args"):
+    if is_job() or not context.CLIARGS.get("args"):
         return message
     return _MANUAL.sub(lambda found: _short(str(_PLAYBOOKS.parent / found[0])), message)
 
@@ -125,7 +125,7 @@ def ends_with_command(text: str) -> bool:
 
 def wrap(text: str, width: int, first_indent: str = "", indent: str = "") -> list[str]:
     """Wrap at spaces only, and never within a command, so that commands, host names and paths can be copied."""
-    if _is_job():
+    if is_job():
         text = _resolve_for_job(text)  # a line break would separate options that belong together
     for unbreakable in (_command_syntax(), _TEMPLATE_NAME):
         text = unbreakable.sub(lambda found: found[0].replace(" ", _NO_BREAK), text)
@@ -147,7 +147,7 @@ def _command_syntax() -> re.Pattern[str]:
     return re.compile(rf"ansible-playbook {word}{re.escape(options)}(?: (?:--tags|-e) {word})*")
 
 
-def _is_job() -> bool:
+def is_job() -> bool:
     """Return whether ansible-runner has started this run, as in AWX, which has no command line."""
     return "ORIGINAL_STDOUT_CALLBACK" in os.environ
 
