@@ -170,7 +170,8 @@ def test_survey_answers_reach_the_playbook_as_texts(lab: Settings, workflow: Awx
 def test_the_repair_template_applies_no_changed_setting(workflow: Awx, migration: int) -> None:
     with workflow.edited_inventory(evnode_environment={"GOMEMLIMIT": "2GiB"}):
         refused = workflow.launch("evnode: repair")
-    assert refused.code != 0 and "approve" in refused.text and "Nothing was changed" in refused.text, refused.tail()
+    assert refused.code != 0 and "differs from the approved one" in refused.text, refused.tail()
+    assert "No setting was changed" in refused.text
 
 
 def test_the_workflow_replaces_a_wiped_host(lab: Settings, workflow: Awx, migration: int) -> None:
@@ -181,7 +182,7 @@ def test_the_workflow_replaces_a_wiped_host(lab: Settings, workflow: Awx, migrat
     replaced = workflow.approve()
     assert replaced.code == 0, replaced.tail()
     assert history.receipt(lab, lab.hosts[0]) == receipt, "a new cluster was created"
-    assert history.mode(lab, lost) == "raft" and workflow.artifacts["evnode_health"] == "healthy", replaced.tail()
+    assert history.mode(lab, lost) == "raft" and workflow.artifacts["evnode_fault_tolerance"] == 1, replaced.tail()
 
 
 def test_lost_joiner_is_replaced_by_the_same_command(
