@@ -5,7 +5,7 @@
 """Find the settings in the inventory that a run would newly apply to a cluster.
 
 The inventory is compared with what the members have recorded or installed, so a manual edit is no change. Neither is
-a service that only some members lack. Only the members that were read count.
+a service that only some members lack. Members that are down do not count: the run leaves them alone.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ def describe_setting(name: str, value: object) -> str:
 
 def find_changed_settings(run: Run) -> list[str]:
     """Return the name of each changed setting, with its new value unless that could be a secret."""
-    readings = cluster_readings(run)
+    readings = _available_readings(run)
     reported = run.results.parts(Result.DISCOVERY_SELF, "installed")
     installed = {name: reported[name] for name in readings if reported[name]}
     changes = {key for keys in _changed_inputs(run).values() for key in keys}
@@ -59,10 +59,14 @@ def find_settings_left_to_restart(run: Run) -> set[str]:
     }
 
 
+def _available_readings(run: Run) -> dict[str, OnDisk]:
+    return {name: on_disk for name, on_disk in cluster_readings(run).items() if name not in run.chain["down"]}
+
+
 def _changed_inputs(run: Run) -> dict[str, list[str]]:
     """Return the changed node settings of each member that has a record of the applied ones."""
     changed = {}
-    for name, on_disk in cluster_readings(run).items():
+    for name, on_disk in _available_readings(run).items():
         if applied := Applied.of(on_disk):
             changed[name] = differing_keys(_values_of(applied.inputs), _values_of(inventory_inputs(run, name)))
             # Only the action restart turns polling on.

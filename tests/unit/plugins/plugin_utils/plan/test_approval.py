@@ -328,6 +328,11 @@ def test_a_clusters_fingerprint_depends_on_neither_the_reference_nor_the_running
     assert refusal("none", [*CLUSTER[:2], DOWN], **down, **DEBUG)
 
 
+def test_a_member_in_maintenance_may_lack_a_change() -> None:
+    done = member(applied={"overrides": {"log.level": "debug"}})
+    assert refusal("none", [done, done, member()], REPAIR, chain={"down": ["node-3"]}, **DEBUG) == ""
+
+
 @pytest.mark.parametrize("action", sorted(ACTIONS.keys() - {"repair"}))
 @pytest.mark.parametrize("state", ["single", "committed", "cluster", "replace"])
 def test_no_action_is_refused(action: str, state: str) -> None:
