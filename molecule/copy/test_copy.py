@@ -216,6 +216,14 @@ def test_stages_from_the_cutover_on(lab: Settings, finished: dict[str, Outcome],
     note(", ".join(f"{stage} {outcome.seconds:.0f} s" for stage, outcome in finished.items()))
 
 
+def test_the_approval_covers_no_later_change(
+    controller: Controller, finished: dict[str, Outcome], approved: tuple[str, ...]
+) -> None:
+    outcome = controller.run("unapproved", "--tags", "finalize", *approved, "-e", "evnode_close_raft_ports=false")
+    assert outcome.code != 0 and "It changes evnode_close_raft_ports: false." in outcome.text, outcome.tail()
+    assert outcome.count("changed") == 0
+
+
 @pytest.fixture(scope="module")
 def behind(lab: Settings, finished: dict[str, Outcome]) -> int:
     """A height that the cluster has reached while node-1 is stopped."""

@@ -19,6 +19,7 @@ from .._system.paths import UNITS
 from .._system.service_names import DA_MONITOR, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .._types.installed import InstalledSettings
+from .protections import nft_problem, raft_rules_path
 
 
 def read_installed_settings(unit: str, unit_dir: TrustedPath = UNITS) -> InstalledSettings:
@@ -29,12 +30,25 @@ def read_installed_settings(unit: str, unit_dir: TrustedPath = UNITS) -> Install
         "local_filters": False,
         "self_repair": None if monitor is None else bool(monitor.get("self_repair")),
         "watch_port": None,
+        "has_services": watch != {} and monitor != {},
+        "raft_firewall": _has_raft_firewall(unit),
+        "repair_intake_ports": [],
+        "repair_client_unit": "",
     }
+    if monitor and isinstance(repair := monitor.get("self_repair"), dict):
+        installed["repair_intake_ports"] = repair.get("intake_ports") or []
+        installed["repair_client_unit"] = repair.get("client_unit") or ""
     with contextlib.suppress(HaError):
         installed["local_filters"] = has_local_filters(unit)
     if watch is not None:
         installed["watch_port"] = watch["port"] if isinstance(watch.get("port"), int) else 0
     return installed
+
+
+def _has_raft_firewall(unit: str) -> bool | None:
+    if os.path.exists(raft_rules_path(unit)):
+        return True
+    return None if nft_problem() else False
 
 
 def _read_argument(path: TrustedPath) -> dict[str, t.Any] | None:

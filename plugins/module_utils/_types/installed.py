@@ -10,9 +10,17 @@ import typing as t
 
 
 class InstalledSettings(t.TypedDict):
-    """A value is None if the operator has masked its service, so that no run can change it."""
+    """A value is None if no run can change it: the operator has masked its service, or nft does not work.
+
+    ``has_services``: false if the unit of a service is missing or damaged, so that its settings are unknown.
+    ``repair_intake_ports`` and ``repair_client_unit``: the settings of self-repair, empty without it.
+    """
 
     client_proxy: bool
     local_filters: bool
     self_repair: bool | None
     watch_port: int | None
+    has_services: bool
+    raft_firewall: bool | None
+    repair_intake_ports: t.Sequence[int]
+    repair_client_unit: str

@@ -23,6 +23,7 @@ from .._config.changes import config_states
 from .._config.desired import Applied, Inputs
 from .._config.snapshot import VARIABLE, Snapshot, as_texts, differing_keys, one_line
 from .._config.sources import cluster_readings, inventory_inputs
+from .._run.installed import KEPT_SETTINGS
 from .._run.registered import Result
 from .._run.run import Run
 
@@ -94,13 +95,29 @@ def _unrecorded_changes(run: Run, readings: Mapping[str, OnDisk]) -> Iterator[st
 
 
 def _service_changes(run: Run, installed: Mapping[str, InstalledSettings]) -> Iterator[str]:
-    # A migration installs the services last.
-    profiles = run.profiles
-    members = {name: each for name, each in installed.items() if name in profiles and profiles[name]["final"]}
+    # A migration installs the services last, and a missing unit is restored.
+    finished = [name for name, profile in run.profiles.items() if profile["final"]]
+    members = {name: each for name, each in installed.items() if name in finished and each["has_services"]}
     yield from _compare(run, "evnode_watch_port", [each["watch_port"] for each in members.values()])
     readings = cluster_readings(run)
     repairing = [each["self_repair"] for name, each in members.items() if not _has_forced_inclusion(readings[name])]
     yield from _compare(run, "evnode_self_repair", repairing)
+    if run.settings.get("evnode_self_repair"):
+        yield from _self_repair_changes(run, {name: each for name, each in members.items() if each["self_repair"]})
+    # Earlier versions installed the firewall after the services.
+    if members or not run.settings.get("evnode_close_raft_ports"):
+        yield from _compare(run, "evnode_close_raft_ports", [each["raft_firewall"] for each in installed.values()])
+
+
+def _self_repair_changes(run: Run, members: Mapping[str, InstalledSettings]) -> Iterator[str]:
+    """Yield the settings that the installed self-repair acts on. Otherwise they apply only during a run."""
+    unit = str(run.settings.get("evnode_execution_service") or "").strip().removesuffix(".service")
+    units = {each["repair_client_unit"] for each in members.values()}
+    if units and unit not in units and run.sequencer_profile["execution"]:
+        yield describe_setting("evnode_execution_service", unit)
+    for name, each in members.items():
+        if each["repair_intake_ports"] != (ports := run.settings.get("evnode_intake_ports", name)):
+            yield describe_setting("evnode_intake_ports", ports)
 
 
 def _has_forced_inclusion(on_disk: OnDisk) -> bool:
@@ -142,10 +159,10 @@ def _peering_changes(run: Run) -> Iterator[str]:
 def _compare(run: Run, setting: str, installed: Collection[bool | int | None]) -> Iterator[str]:
     """Yield a setting that the inventory turns off on any member, or that no member has with this value.
 
-    ``installed``: the members' values, None if no run can change one. An unset setting keeps its installed value.
+    ``installed``: the members' values, None if no run can change one.
     """
     wanted, values = run.settings.get(setting), {value for value in installed if value is not None}
-    if not values or run.settings.is_unset(setting):
+    if not values or (setting in KEPT_SETTINGS and run.settings.is_unset(setting)):
         return
     is_changed = wanted not in values if wanted else any(values)
     if is_changed:

@@ -6,6 +6,7 @@
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import installed
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.installed import read_installed_settings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import da_monitor_service, watch_service
@@ -21,9 +22,13 @@ def read(host, monkeypatch):
 def test_current_units(host, read, monkeypatch, self_repair, port):
     monkeypatch.setattr(watch_service, "wait_for_http", lambda *_arguments: None)
     monkeypatch.setattr(da_monitor_service, "list_start_files", lambda _member: {"home": ("/it's 100% $é", 4)})
-    host.member = host.member._replace(self_repair=self_repair, watch_port=port)
+    host.member = host.member._replace(self_repair=self_repair, watch_port=port, intake_ports=[80])
     host.install()
-    assert read() == {"client_proxy": False, "local_filters": False, "self_repair": self_repair, "watch_port": port}
+    assert (
+        read().items()
+        >= {"client_proxy": False, "local_filters": False, "self_repair": self_repair, "watch_port": port}.items()
+    )
+    assert (read()["has_services"], read()["repair_intake_ports"]) == (True, [80] if self_repair else [])
 
 
 def test_units_of_earlier_releases(host, read):
@@ -32,11 +37,26 @@ def test_units_of_earlier_releases(host, read):
     host.path("da").write_text(f"{start} chain\n")
     (host.directory / "chain").mkdir()
     (host.directory / "chain" / "proxy.json").touch()
-    assert read() == {"client_proxy": True, "local_filters": False, "self_repair": False, "watch_port": 9400}
+    assert (
+        read().items()
+        >= {"client_proxy": True, "local_filters": False, "self_repair": False, "watch_port": 9400}.items()
+    )
 
 
 @pytest.mark.parametrize("damaged", [b"", b"\xff", b"[Service]\nExecStart=/bin/sleep 5"])
 def test_a_damaged_unit_has_no_setting_and_a_masked_one_cannot_get_any(host, read, damaged):
     host.path("watch").write_bytes(damaged)
     host.path("da").symlink_to("/dev/null")
-    assert read() == {"client_proxy": False, "local_filters": False, "self_repair": None, "watch_port": 0}
+    assert (
+        read().items() >= {"client_proxy": False, "local_filters": False, "self_repair": None, "watch_port": 0}.items()
+    )
+    assert not read()["has_services"]
+
+
+@pytest.mark.parametrize(
+    ("has_rules", "problem", "found"), [(True, "no nft", True), (False, None, False), (False, "no nft", None)]
+)
+def test_the_firewall_is_off_only_if_it_could_be_on(host, read, monkeypatch, has_rules, problem, found):
+    monkeypatch.setattr(installed, "raft_rules_path", lambda _unit: host.directory / ("." if has_rules else "absent"))
+    monkeypatch.setattr(installed, "nft_problem", lambda: problem)
+    assert read()["raft_firewall"] is found

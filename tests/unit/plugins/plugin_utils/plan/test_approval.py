@@ -26,7 +26,8 @@ from tests.unit.plugins.typed_facts import complete
 Host = dict[str, t.Any]
 PLAN, REPAIR = ("preflight", "plan"), ("repair", *STAGES)
 CHAIN = {"chain_id": "chain", "genesis_sha256": "g", "binary_sha256": "b", "active_state": "active", "enabled": True}
-NOTHING_INSTALLED = {"client_proxy": False, "local_filters": False, "self_repair": False, "watch_port": 0}
+INSTALLED: Host = {"client_proxy": False, "local_filters": False, "self_repair": False, "watch_port": 0}
+INSTALLED |= {"has_services": True, "raft_firewall": True, "repair_intake_ports": [], "repair_client_unit": ""}
 EVM = {"execution": {"eth_url": "http://127.0.0.1:8545", "engine_url": "http://127.0.0.1:8551"}}
 BLANK: Host = {"discovery_self": {"sequencer": {"mode": "absent"}}}
 DOWN: Host = {"discovery_self": {"unreachable": True, "msg": "no route"}}
@@ -49,7 +50,7 @@ def member(
         "discovery_self": {
             "sequencer": profile,
             "config": complete(OnDisk, config),
-            "installed": {**NOTHING_INSTALLED, **(installed or {})},
+            "installed": {**INSTALLED, **(installed or {})},
             "client_path": list(parts),
         }
     }
@@ -190,6 +191,14 @@ CHANGES = [
     (member(applied={"polls_da": True}), {"evnode_da_polling": False}, "evnode_da_polling: false"),
     (member(), {"evnode_self_repair": True}, "evnode_self_repair: true"),
     (member(installed={"self_repair": True}), {"evnode_self_repair": False}, "evnode_self_repair: false"),
+    (member(installed={"self_repair": True}), {"evnode_intake_ports": [80]}, "evnode_intake_ports: [80]"),
+    (
+        member(installed={"self_repair": True}, **EVM),
+        {"evnode_execution_service": "reth"},
+        'evnode_execution_service: "reth"',
+    ),
+    (member(), {"evnode_close_raft_ports": False}, "evnode_close_raft_ports: false"),
+    (member(installed={"raft_firewall": False}), {}, "evnode_close_raft_ports: true"),
     (member(), {"evnode_watch_port": 9310}, "evnode_watch_port: 9310"),
     (member(installed={"watch_port": 9310}), {"evnode_watch_port": 9320}, "evnode_watch_port: 9320"),
     (member(installed={"watch_port": 9310}), {"evnode_watch_port": 0}, "evnode_watch_port: 0"),
@@ -288,6 +297,9 @@ NO_CHANGES = {
     "kept settings": ([member(installed={"self_repair": True, "watch_port": 9400})] * 2 + [member()], {}),
     "one proxy is missing": ([PROXY, PROXY, member()], {"evnode_client_proxy": True, "evnode_watch_port": 9310}),
     "no port for a proxy": ([with_ports(member(), [])] * 3, {"evnode_client_proxy": True}),
+    "one firewall is missing": ([member(), member(), member(installed={"raft_firewall": False})], {}),
+    "no nft": ([member(installed={"raft_firewall": None})] * 3, {}),
+    "deleted services": ([member(installed={"has_services": False})] * 3, {"evnode_self_repair": True}),
     "masked service": ([member(installed={"self_repair": None})] * 3, {"evnode_self_repair": True}),
     "forced inclusion": ([member(yaml=b"da: {forced_inclusion_namespace: f}")] * 3, {"evnode_self_repair": True}),
     "polling starts with a restart": (CLUSTER, {"evnode_da_polling": True}),
