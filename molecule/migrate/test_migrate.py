@@ -352,7 +352,7 @@ def test_rollback_is_refused_while_an_unreachable_member_may_be_ahead(
         outcome = controller.run("refused", "--tags", "rollback")
         assert before.changes() == []
     assert outcome.code != 0
-    reason = f"may have blocks that no other member has: {lab.hosts[-1].name}.*evnode_rollback_trust"
+    reason = f"may have blocks that no other member has: {lab.hosts[-1].name}.*evnode_rollback_lost"
     assert re.search(f"Cannot roll back.*{reason}.*Nothing was changed", outcome.text, re.DOTALL), outcome.tail()
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
 

@@ -103,7 +103,7 @@ def cluster(lab: Settings, controller: Controller, first_blocks: list[Block]) ->
 def find_problems(cluster: Settings) -> list[str]:
     """Return why the members are not one cluster that is producing blocks, with the same ones from height 1 on."""
     power.wait_for_leader(cluster)
-    receipt = history.receipt(cluster, cluster.hosts[0])
+    receipt = history.receipt(cluster, cluster.hosts[1])  # a replaced host has none
     return history.cluster_problems(cluster, receipt["n"], receipt["hash"])
 
 
@@ -310,13 +310,16 @@ def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controlle
 
 
 @WITHOUT_EVM
-@pytest.mark.usefixtures("stream")
-def test_a_lost_host_is_replaced_in_the_same_cluster(cluster: Settings, controller: Controller) -> None:
-    lost, cutover = power.wait_for_following_joiner(cluster), history.receipt(cluster, cluster.hosts[0])
-    fleet.replace(cluster, lost)
+def test_the_sequencer_host_is_replaced_in_the_same_cluster(
+    cluster: Settings, controller: Controller, stream: Stream
+) -> None:
+    lost, cutover = cluster.hosts[0], history.receipt(cluster, cluster.hosts[1])
+    with stream.fault():
+        fleet.replace(cluster, lost)
+        power.wait_for_leader(cluster, list(cluster.hosts[1:]))
     run_playbook(controller, "migrate", "-e", f"evnode_wiped={lost.name}")
     assert controller.report()["missing_protections"] == []
-    assert history.receipt(cluster, cluster.hosts[0])["n"] == cutover["n"]
+    assert history.receipt(cluster, cluster.hosts[1])["n"] == cutover["n"]
     assert find_problems(cluster) == []
 
 

@@ -24,6 +24,9 @@
     - name: "Skip fact gathering: no setting refers to facts"
       ansible.builtin.meta: end_play
       when: not (hostvars['localhost'].discovery_request | default({})).facts | default(false)
+    - name: "Skip: the rollback treats this member as lost"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in (hostvars['localhost'].discovery_request | default({})).lost | default([])
     - name: Gather network facts
       ansible.builtin.setup:
         gather_subset: ["!all", network]
@@ -44,6 +47,9 @@
     - name: "Skip: this run does not compare the members"
       ansible.builtin.meta: end_play
       when: begin_tags in [[], ['status'], ['adopt'], ['restore']]
+    - name: "Skip: the rollback treats this member as lost"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in (hostvars['localhost'].discovery_request | default({})).lost | default([])
     - name: Read and compare the members
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.discovery

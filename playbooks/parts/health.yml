@@ -13,6 +13,9 @@
       when: >-
         'status' in health_tags or (discovery_chain is not defined and 'adopt' not in health_tags
         and ('restore' not in health_tags or ansible_check_mode))
+    - name: "Skip: the rollback treats this member as lost"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in (hostvars['localhost'].discovery_request | default({})).lost | default([])
     - name: Query every node
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.verification

@@ -7,6 +7,9 @@
   become: true
   ignore_unreachable: true # a member that is lost is counted, not dropped
   tasks:
+    - name: "Skip: the rollback treats this member as lost"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in (hostvars['localhost'].discovery_request | default({})).lost | default([])
     - name: Check that a rollback is possible before making changes
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
@@ -19,6 +22,9 @@
   become: true
   ignore_unreachable: true # a member that is lost is counted, not dropped
   tasks:
+    - name: "Skip: the rollback treats this member as lost"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in (hostvars['localhost'].discovery_request | default({})).lost | default([])
     - name: Roll back under the run lock
       block:
         - name: Acquire the run lock
@@ -27,7 +33,7 @@
         - name: Require the run lock on every reachable member
           ansible.builtin.assert:
             that:
-              - groups['evnode_members'] | reject('in', ansible_play_hosts) | list | length == 0
+              - discovery_chain.cluster.members | map(attribute='name') | reject('in', ansible_play_hosts) | list | length == 0
             fail_msg: The run lock could not be acquired on every reachable member (see above). Nothing was changed.
             quiet: true
         - name: Run the rollback

@@ -6,6 +6,12 @@
   become: true
   ignore_unreachable: true # a member that does not answer is a finding
   tasks:
+    - name: "Skip: there is no complete cluster to verify"
+      ansible.builtin.meta: end_play
+      when: not verify_wanted | default(true)
+    - name: "Skip: this member is down"
+      ansible.builtin.meta: end_host
+      when: inventory_hostname in discovery_chain.down
     - name: Verify the cluster
       block:
         - name: Compare the members

@@ -74,7 +74,7 @@ class ActionModule(ActionBase):
 
 def _first_configuration(run: Run) -> dict[str, t.Any]:
     """Return what this run has already read: a membership change keeps the configuration from before its rollback."""
-    earlier = run.results.discovered.get(run.host) or {}
+    earlier = (run.results.discovered.get(run.host) if run.chain else None) or {}
     return {key: earlier[key] for key in _CONFIGURATION if key in earlier}
 
 

@@ -230,6 +230,10 @@ options:
     description: Whether the member repairs its DA problems itself. It needs O(watch_port). Set by the action plugin.
     type: bool
     default: false
+  only_installed:
+    description: With O(state=services_installed), update the services that the host has, and install no others.
+    type: bool
+    default: false
   keep_running_guard:
     description:
       - With O(state=services_installed) and a running guard, change nothing if a running service would be restarted,
@@ -381,6 +385,7 @@ def main() -> None:
             "files": {"type": "str", "no_log": True},
             "run_key": {"type": "str", "no_log": True},
             "keep_running_guard": {"type": "bool", "default": False},
+            "only_installed": {"type": "bool", "default": False},
             "self_repair": {"type": "bool", "default": False},
         },
         # Not successor: a follower has no leadership to transfer, and is called without one.

@@ -26,7 +26,7 @@ from .._system.trusted_path import TrustedPath, join
 from .._types.mode import Mode
 from .kernel import can_destroy_sockets
 
-RERUN = f"run {playbook_command('migrate')}"
+RERUN = f"run {playbook_command('repair')}"
 
 
 class Problem(t.NamedTuple):
@@ -64,14 +64,14 @@ def nft_problem(run: Runner = _run) -> Problem | None:
         result = run(["nft", "list", "tables"])
     except ProcessError as exc:
         if tools.find("nft"):
-            return Problem(exc.message, f"repair nft, then {RERUN}", "migrate")
-        return Problem("nft is not installed", f"{_install_remedy('nft')}, then {RERUN}", "migrate")
+            return Problem(exc.message, f"repair nft, then {RERUN}", "repair")
+        return Problem("nft is not installed", f"{_install_remedy('nft')}, then {RERUN}", "repair")
     if result.rc != 0:
         error = result.stderr.strip().partition("\n")[0]
         return Problem(
             f"nft cannot list tables ({error})",
             f"boot a kernel with nftables (CONFIG_NF_TABLES), then {RERUN}",
-            "migrate",
+            "repair",
         )
     return None
 
@@ -100,7 +100,7 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
         return Problem(
             "its nftables rules are not installed",
             f"{RERUN} while all members are up, and read its warnings",
-            "migrate",
+            "repair",
         )
     if "reject" not in run(["nft", "list", "table", "inet", raft_table(unit)]).stdout:
         timer = f"{raft_firewall_name(unit)}.timer"
@@ -113,7 +113,7 @@ def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Prob
 def _raft_accounts_problem(unit: str, run: Runner) -> Problem | None:
     if "reject" in run(["nft", "list", "table", "inet", raft_accounts_table(unit)]).stdout:
         return None
-    return Problem("its nftables rules are not loaded", f"{RERUN} and read its warnings", "migrate")
+    return Problem("its nftables rules are not loaded", f"{RERUN} and read its warnings", "repair")
 
 
 def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
@@ -127,12 +127,13 @@ def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPa
     if recorded := read_bytes(store_link_problem_path(unit, state_dir)):
         problem = Problem(**json.loads(recorded))
         # The file has only the two texts, because released versions fail on any other key.
-        return problem._replace(command="migrate" if RERUN in problem.remedy else None)
+        remedy = problem.remedy.replace(playbook_command("migrate"), playbook_command("repair"))  # up to 1.3.0
+        return Problem(problem.reason, remedy, "repair" if RERUN in remedy else None)
     if is_linked:
         return Problem(
             "the node was started with the old path of the block store", f"run {playbook_command('restart')}", "restart"
         )
-    return Problem("the link is not installed", RERUN, "migrate")
+    return Problem("the link is not installed", RERUN, "repair")
 
 
 def _socket_destroy_problem(run: Runner) -> Problem | None:

@@ -64,6 +64,7 @@ class Handover:
             "run": settings.run,
             "to": settings.to,
             "member": settings.member,
+            "coordinator": settings.coordinator,
             "final": False,
             "outcome": "running",
             "reason": "",

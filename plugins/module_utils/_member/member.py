@@ -84,6 +84,7 @@ class Member(t.NamedTuple):
     files: str | None = None
     run_key: str | None = None
     keep_running_guard: bool = False
+    only_installed: bool = False
     self_repair: bool = False
     config_dir: TrustedPath = paths.CONFIG_DIR
     state_dir: TrustedPath = paths.STATE_DIR

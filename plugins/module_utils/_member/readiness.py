@@ -58,7 +58,7 @@ def list_start_files(member: Member) -> dict[str, tuple[str, int]]:
 def _find_problems(member: Member, run: Runner) -> Iterator[str]:
     node, owner = member.profile, service_account(member.profile, run=run)
     for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
-        yield f"{path} is missing. Run {playbook_command('migrate')} to restore it"
+        yield f"{path} is missing. Run {playbook_command('repair')} to restore it"
     checked = list_start_files(member)
 
     def refused() -> list[str]:

@@ -69,7 +69,7 @@ def _find_skip_reason(member: Member, run: Runner) -> str | None:
     if systemd.active_state(service, run=run) != "active":
         return f"{service} is not running"
     if not guard_state.read_status(directory) and not guard_state.read_height(directory, guard_state.LOGGED_HEIGHT):
-        return f"{service} reports nothing about that log. Run {playbook_command('migrate')} to upgrade it"
+        return f"{service} reports nothing about that log. Run {playbook_command('repair')} to upgrade it"
     return None
 
 

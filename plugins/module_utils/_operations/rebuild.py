@@ -85,7 +85,7 @@ def move_data_aside(
 def _require_movable(member: Member, owner: Account, directories: t.Sequence[str], check: bool) -> None:
     problems = [with_account(owner, path, _find_move_problem, limit=_SIZE_TIMEOUT_S) for path in directories]
     problems += [
-        f"{path} is missing. Run {playbook_command('migrate')} to restore it"
+        f"{path} is missing. Run {playbook_command('repair')} to restore it"
         for name in ("follower", "raft")
         for path in mode.missing_files(member.config_dir, member.unit, name)
     ]

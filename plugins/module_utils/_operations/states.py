@@ -341,6 +341,8 @@ def install_services(member: Member, check: bool) -> StateResult:
     """Install the watch service, which listens on ``watch_port`` if that is set, and the guard service."""
     from .._services import member_services
 
+    if member.only_installed:
+        return StateResult(member_services.update(member, check=check))
     if member.keep_running_guard and member_services.is_guard_active(member) and member_services.needs_restart(member):
         return StateResult([], returned={"is_outdated": True})
     return StateResult(member_services.install(member, check=check), returned={"is_outdated": False})

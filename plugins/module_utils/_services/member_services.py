@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import os
 import typing as t
 
 from .._da_monitor.backoff import backoff_path
@@ -32,6 +33,14 @@ def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = S
     """Install and start all services, and return the changes."""
     installed = _install_with_watch(member, _OTHERS, check, run, clock)
     return [*installed.changes, *needrestart.install(member, check=check)]
+
+
+def update(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
+    """Update the services that this host has. Every other one is installed together with the watch service."""
+    if not os.path.exists(watch_service.locate(member).unit):
+        return []
+    others = [service for service in _OTHERS if os.path.exists(service.locate(member).unit)]
+    return _install_with_watch(member, others, check, run, clock).changes
 
 
 def install_watch(member: Member, *, check: bool) -> list[str]:

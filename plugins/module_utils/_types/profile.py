@@ -113,6 +113,7 @@ class Profile(t.TypedDict):
     default_trailing_logs: int
     cluster: int
     handed_over: bool
+    rolled_back_to: str | None
     restart: str
     settings_known: bool
     problems: t.Sequence[Problem]

@@ -158,6 +158,7 @@ class Raw(t.TypedDict):
     restart: str
     cluster: int
     handed_over: bool
+    rolled_back_to: str | None
 
 
 class ProbeRequest(t.TypedDict):

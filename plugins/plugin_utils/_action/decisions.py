@@ -13,6 +13,7 @@ from ...module_utils._system.errors import HaError
 from .._clients.path import require_client_path
 from .._config.changes import check_config, check_rollback_config, report_restarts
 from .._discovery.chain import describe_chain
+from .._discovery.reference import choose_reference
 from .._health.da_request_size import report_request_size
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
@@ -31,6 +32,7 @@ from .._operations.inspection import evaluate_inspection
 from .._operations.outage import recover_from_outage
 from .._operations.raft_firewall import raft_ports
 from .._operations.rebuild import rebuild
+from .._operations.repair import check_repair
 from .._operations.restart import require_da_access, restart_order, restart_report, restart_scope
 from .._operations.resume import check_resume
 from .._operations.revert import plan_revert, report_revert
@@ -67,12 +69,14 @@ _DECLARED = (
     Decision(check_halt, [Result.DISCOVERY_CHAIN]),
     Decision(check_leadership_transfer, _IN_SYNC),
     Decision(check_maintenance_stop, _IN_SYNC),
+    Decision(check_repair, [Result.DISCOVERY_CHAIN]),
     Decision(check_replacement, _IN_SYNC),
     Decision(check_resume, [Result.DISCOVERY_CHAIN, Result.MAINTENANCE_SOFTWARE]),
     Decision(check_rollback, [Result.DISCOVERY_CHAIN, Result.ROLLBACK_STATUS]),
     Decision(check_rollback_config, [Result.DISCOVERY_CHAIN]),
     Decision(check_start, [Result.DISCOVERY_CHAIN]),
     Decision(check_uninstall, [Result.DISCOVERY_CHAIN]),
+    Decision(choose_reference, [Result.DISCOVERY_SELF]),
     Decision(cutover_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
     Decision(describe_chain, [Result.DISCOVERY_SELF]),
     Decision(evaluate_inspection, [Result.PLAN_MEMBER]),

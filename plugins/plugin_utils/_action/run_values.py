@@ -96,7 +96,7 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "actions": lambda _run: list(ACTIONS),
     "commands": lambda _run: {
         "migrate": typed_command(),
-        **{tag: typed_command(tag) for tag in ("preflight", "restart", "rollback", "status")},
+        **{tag: typed_command(tag) for tag in ("preflight", "repair", "restart", "rollback", "status")},
     },
     "block_timeout_s": block_timeout_s,
     "is_halted": is_chain_halted,

@@ -26,6 +26,8 @@ def wants_peers(run: Run) -> bool:
     profile = run.find_sequencer_profile()
     if not profile or not profile["execution"] or not run.settings.get("evnode_execution_peering"):
         return False
+    if _only_updates(run):
+        return is_installed(run, "peers")
     is_migration = run.chain["state"] == "single" and not run.result(Result.ROLLBACK_OUTCOME)
     return is_migration or run.settings.is_chosen("evnode_execution_peering") or is_installed(run, "peers")
 
@@ -35,7 +37,14 @@ def list_parts(run: Run) -> list[Part]:
     if not run.find_sequencer_profile():
         return []
     wanted: dict[Part, bool] = {"proxy": run.settings.get("evnode_client_proxy"), "peers": wants_peers(run)}
+    if _only_updates(run):
+        return [part for part, is_wanted in wanted.items() if is_wanted and is_installed(run, part)]
     return [part for part, is_wanted in wanted.items() if is_wanted or is_installed(run, part)]
+
+
+def _only_updates(run: Run) -> bool:
+    """Return whether this is a repair of a single sequencer, which neither installs nor removes anything."""
+    return run.chain["state"] == "single" and "repair" in run.tags.selected
 
 
 def read_hosts(run: Run) -> dict[str, ClientHost]:

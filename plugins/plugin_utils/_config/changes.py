@@ -144,15 +144,20 @@ def check_config(run: Run) -> ConfigCheck:
         lines.append(f"WARNING: The configuration of {name} could not be read: {error}")
     lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
     lines += _section("Drift (manual edits):", {name: state["drift"] for name, state in states.items()})
-    lines += _section("Restart pending:", _pending_restarts(states))
+    # A member that this run has just started was read before that.
+    started = (run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start") or ()
+    current = {name: state for name, state in states.items() if name not in started or state["changes"]}
+    lines += _section("Restart pending:", _pending_restarts(current))
     restarts = [
-        name for name, state in states.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))
+        name for name, state in current.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))
     ]
     if restarts and "restart" in run.tags.selected:
         lines.append(f"This takes a restart of {', '.join(restarts)}.")
+    elif restarts and run.chain["down"]:
+        lines.append(f"This takes a restart of {', '.join(restarts)}. For that, run: {typed_command('restart')}")
     elif restarts:
         lines.append(
-            f"This takes a restart of {', '.join(restarts)}. The migrate playbook restarts only followers, without "
+            f"This takes a restart of {', '.join(restarts)}. repair and migrate restart only followers, without "
             f"downtime. To restart the leader too, run: {typed_command('restart')}"
         )
     if states and not lines:

@@ -22,7 +22,26 @@ from .._run.actions import Absence, select_actions
 from .._run.chain import ChainFacts
 from .._run.maintenance import in_maintenance, refusal
 from .._run.members import Host
-from .._run.run import Run
+from .._run.run import Run, cluster_suffix
+
+
+def find_blank_members(run: Run, stages: AbstractSet[str]) -> dict[str, str]:
+    """Return the members whose host has been wiped, if the run can treat them like unreachable ones."""
+    if not _tolerates_absence(stages):
+        return {}
+    profiles = run.profiles
+    members = {node_id for profile in profiles.values() for node_id in profile["membership"]}
+    suffix = cluster_suffix(max((profile["cluster"] for profile in profiles.values()), default=0))
+    return {
+        name: "its host has no node"
+        for name, profile in profiles.items()
+        if profile["mode"] == Mode.ABSENT and f"{run.ids[name]}{suffix}" in members
+    }
+
+
+def _tolerates_absence(stages: AbstractSet[str]) -> bool:
+    tolerant = select_actions(stages, lambda action: action.unreachable in (Absence.IF_SPARE, Absence.DOWN))
+    return bool(stages) and stages == tolerant
 
 
 def tolerated_members(
@@ -33,8 +52,9 @@ def tolerated_members(
     Raises HaError if restarting one more member would leave no quorum.
     """
     size = _cluster_size(hosts)
-    tolerant = select_actions(stages, lambda action: action.unreachable in (Absence.IF_SPARE, Absence.DOWN))
-    if not unread or not size or not stages or stages != tolerant:
+    if "repair" in stages:
+        return list(unread)  # it starts stopped members even if it is refused afterwards
+    if not unread or not size or not _tolerates_absence(stages):
         return []
     reasons = "; ".join(f"{name}: {reason.rstrip('.')}" for name, reason in unread.items())
     needs_spare = select_actions(stages, lambda action: action.unreachable is Absence.IF_SPARE)
@@ -44,12 +64,17 @@ def tolerated_members(
             f"changed. Bring back {', '.join(unread)} and run the same command again. {REPLACE_HINT}"
         )
     if run.sequencer in unread:
-        raise HaError(
-            f"Some members could not be queried: {reasons}. This run reads "
-            f"the node's settings from the host in evnode_sequencer. Move {run.sequencer} to evnode_joiners and "
-            "a reachable member to evnode_sequencer, then run the same command again. Nothing was changed."
-        )
+        raise HaError(f"Some members could not be queried: {reasons}. {describe_missing_reference(run)}")
     return list(unread)
+
+
+def describe_missing_reference(run: Run) -> str:
+    return (
+        f"This run needs the settings of {run.sequencer}, the host in evnode_sequencer, and the other members' records "
+        f"of them are missing or disagree. If {typed_command('status')} shows a cluster, move "
+        f"{run.sequencer} to evnode_joiners and a running member to evnode_sequencer, and run the same command again. "
+        "Nothing was changed."
+    )
 
 
 def require_membership(

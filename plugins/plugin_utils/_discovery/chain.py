@@ -24,7 +24,7 @@ from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
 from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
 from .._run import members as _members
-from .._run.actions import Absence, select_actions
+from .._run.actions import ACTIONS, Absence, select_actions
 from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, ChainState, Cluster, Endpoint, OutdatedSequencer
 from .._run.connection_errors import is_sudo_error
@@ -41,8 +41,8 @@ from . import availability as _availability
 from .installed import find_installed
 from .seed import choose_seed, refuse_downtime_in_prepare
 
-CHANGING = frozenset({"provision", "secrets", "sync", "config", "clients", "cutover", "finalize"})
-"""Stages that change hosts."""
+CHANGING = frozenset({"provision", "secrets", "sync", "config", "clients", "cutover", "finalize", "repair"})
+"""Stages that change hosts, and the action that runs some of them."""
 
 
 def describe_chain(run: Run) -> Verbatim[ChainFacts]:
@@ -52,15 +52,16 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
             raise HaError(result["msg"])
     _refuse_limit(run)
     _refuse_different_settings(run)
-    profiles = run.profiles
+    stages, unread = _stages(run), unreadable(run.results.discovered, "sequencer")
+    unread |= _availability.find_blank_members(run, stages)
+    profiles = {name: profile for name, profile in run.profiles.items() if name not in unread}
     hosts, sequencer = hosts_from({name: profiles.get(name) for name in run.names}), run.sequencer
     profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
-    stages = _stages(run)
     refuse_during_halt(run, stages)
     state, outdated = _find_state(hosts, sequencer, stages)
-    unread = unreadable(run.results.discovered, "sequencer")
     _refuse_wrong_access(run, stages, hosts, unread)
+    _refuse_wiped_sequencer(run, stages, hosts)
     down = _availability.tolerated_members(run, stages, hosts, unread)
     if not down:
         _refuse_unread_members(run, stages, unread, hosts)
@@ -69,8 +70,7 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     _refuse_without_cluster(run, stages, state)
     chain = _read_facts(run, stages, hosts, state)
     chain.update({"unread": unread, "down": down, "outdated": outdated})
-    # A member is unreachable, so stopped members may have to be started first.
-    chain["outage"] = bool(unread) and Mode.RAFT in modes.values()
+    chain["outage"] = _starts_members_first(run, stages, hosts, chain)
     if state in ("committed", "cluster"):
         _compare_membership(run, stages, hosts, chain)
     _refuse_member_count(run, stages, chain["state"])
@@ -84,10 +84,35 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     }
     chain["starting"] = _members_to_start(chain["state"], [name for name in run.names if name not in down], profiles)
     _availability.check_maintenance(run, stages, chain)
-    _add_recorded_peer_ids(run, stages, chain, has_cluster=state in ("committed", "cluster"))
-    if chain["state"] in ("single", "regroup"):
+    _add_recorded_peer_ids(run, stages, chain, profiles, has_cluster=state in ("committed", "cluster"))
+    if "repair" in stages:
+        _limit_repair(run, hosts, chain)
+    elif chain["state"] in ("single", "regroup"):
         chain["joining"] = [name for name in run.joiners if name not in chain["raft_members"]]
     return chain
+
+
+def _starts_members_first(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], chain: ChainFacts) -> bool:
+    """Return whether stopped members have to start before a check can refuse the rest of the run."""
+    members = [host for host in hosts.values() if host.mode == Mode.RAFT]
+    if run.reference["kind"] == "recorded" or ("repair" in stages and chain["state"] == "single"):
+        return False  # their cluster has ended
+    is_stopped = not all(host.is_running for host in members)
+    if "repair" in stages:
+        return is_stopped
+    return bool(members and chain["unread"]) or (is_stopped and bool(run.settings.get("evnode_approved_plan")))
+
+
+def _limit_repair(run: Run, hosts: Mapping[str, Host], chain: ChainFacts) -> None:
+    """Leave out of ``chain`` what a repair must not do."""
+    if chain["state"] == "single":
+        # The services still have the settings of the cluster that has ended. A host that missed its end stays as it is.
+        chain["cluster"] = cluster(run, max(host.cluster for host in hosts.values()))
+        others = [name for name, host in hosts.items() if host.mode in (Mode.ABSENT, Mode.RAFT, Mode.LOST)]
+        chain["down"] = sorted({*chain["down"], *others})
+    elif chain["down"]:
+        # The quorum may need every running node.
+        chain["starting"] = [name for name in chain["starting"] if not hosts[name].is_running]
 
 
 def _find_state(
@@ -99,11 +124,11 @@ def _find_state(
     state: ChainState = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
     if state == "unknown" and _members.is_full_node_of_own_cluster(hosts, sequencer):
         state = "committed"
-        if "rebuild" in stages:
-            outdated = None  # an interrupted rebuild of this host leaves it as a full node
+        if stages & {"rebuild", "rollback"}:
+            outdated = None  # either leaves this host as a full node if it is interrupted
         elif outdated:
             outdated = {
-                "finding": f"If a rebuild of {sequencer} was interrupted, run it again.",
+                "finding": f"If a rebuild of {sequencer} or a rollback was interrupted, run it again.",
                 "remedy": f"Otherwise: {outdated['finding']} {outdated['remedy']}",
             }
     return state, outdated
@@ -161,7 +186,15 @@ def _compare_membership(run: Run, stages: AbstractSet[str], hosts: Mapping[str, 
     chain.update({"membership_differences": diff.differences, "missing": diff.left_out})
     _availability.require_membership(run, stages, hosts, diff.left_out, " ".join(diff.differences))
     # A plan alone shows what a run without tags would do.
-    prepares = chain["changes"] or (bool(stages) and stages <= {"preflight", "plan"})
+    prepares = "repair" not in stages and (chain["changes"] or (bool(stages) and stages <= {"preflight", "plan"}))
+    if prepares and diff.differences and run.reference["kind"] == "stand-in":
+        if not chain["unread"]:
+            raise HaError(
+                f"Cannot change the members of the cluster without {run.inventory_sequencer}, the host in "
+                f"evnode_sequencer, because that takes a rollback to it. {' '.join(diff.differences)} Otherwise put a "
+                "member that will remain in the cluster into that group. Nothing was changed."
+            )
+        prepares = False  # stopped members are started first, and then preflight refuses the run
     if prepares and not run.chain:
         _refuse_wiping_running_member(wiped, hosts.get(wiped, Host()))
     if prepares and diff.differences:
@@ -177,9 +210,11 @@ def _compare_membership(run: Run, stages: AbstractSet[str], hosts: Mapping[str, 
             chain.update({"state": "replace", "joining": [wiped]})
 
 
-def _add_recorded_peer_ids(run: Run, stages: AbstractSet[str], chain: ChainFacts, *, has_cluster: bool) -> None:
+def _add_recorded_peer_ids(
+    run: Run, stages: AbstractSet[str], chain: ChainFacts, profiles: Mapping[str, Profile], *, has_cluster: bool
+) -> None:
     """Take the peer IDs of unreadable members from the files of the others, if the run works without them."""
-    profiles, unread, down = run.profiles, chain["unread"], chain["down"]
+    unread, down = chain["unread"], chain["down"]
     # A rollback writes the members' peers too. The automatic one is in a run that has read the chain before.
     may_roll_back = has_cluster and ("rollback" in stages or bool(run.chain))
     absent = list(unread) if may_roll_back else down
@@ -266,6 +301,8 @@ def _refuse_different_settings(run: Run) -> None:
 
 def _stages(run: Run) -> set[str]:
     """Return the tags of the stages, or of the action, that this run executes."""
+    if "repair" in run.tags.selected:
+        return {"repair"}
     skipped = run.tags.skipped
     chosen = run.tags.selected | (STAGES if run.tags.selects_all else set())
     return chosen - skipped - (PREPARE if "prepare" in skipped else set())
@@ -300,7 +337,8 @@ def _refuse_wrong_access(
     if run.chain or stages & {"preflight", "status"}:
         return
     locked = {name: reason for name, reason in unread.items() if is_sudo_error(reason)}
-    if locked and not run.settings.get("evnode_rollback_trust"):
+    can_continue = run.settings.get("evnode_rollback_trust") or ("repair" in stages and run.profiles)
+    if locked and not can_continue:
         raise HaError(
             f"Ansible cannot become root on {', '.join(locked)}: {min(locked.values())}. Nothing was changed."
         )
@@ -343,6 +381,20 @@ def _refuse_without_cluster(run: Run, stages: AbstractSet[str], state: ChainStat
             f"The action {sorted(actions)[-1]} needs a cluster, but {run.sequencer} runs as a single sequencer. "
             f"Nothing was changed. This is not a fault of the chain; {typed_command('status')} shows the role of each "
             "host."
+        )
+
+
+def _refuse_wiped_sequencer(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host]) -> None:
+    """Refuse to replace the sequencer host if no other member could take its place as the source of keys."""
+    name = run.sequencer
+    if run.chain or stages & ACTIONS.keys() or not name or run.settings.get("evnode_wiped") != name:
+        return
+    if hosts[name].mode in (Mode.ABSENT, Mode.FOLLOWER):
+        raise HaError(f"Cannot replace {name}. {_availability.describe_missing_reference(run)}")
+    if hosts[name].mode in (Mode.SINGLE, Mode.UNMANAGED):
+        raise HaError(
+            f"evnode_wiped is {name}, but that host has the unit of a single sequencer. Wipe the host first, or "
+            "correct the name. Nothing was changed."
         )
 
 

@@ -46,7 +46,7 @@ def _rebuild(run: Run, state: ChainState, hosts: Mapping[str, Host]) -> tuple[st
     if outside:
         raise HaError(
             f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "
-            f"Finish an interrupted rebuild first, or run {typed_command()}"
+            f"Finish an interrupted rebuild first, or run {typed_command('repair')}"
         )
     chosen = str(run.settings.get("evnode_seed_from") or "")
     others = [name for name in hosts if name != member]

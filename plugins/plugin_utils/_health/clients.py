@@ -67,7 +67,7 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
         remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
         command = None
         if run.settings.get("evnode_client_proxy"):
-            command = "clients"
+            command = "repair"
             remedy = (
                 f"No port was found that the client proxy may intercept, so use a load balancer ({MANUAL}). "
                 f"For the reason, run {typed_command(command)}"
@@ -82,13 +82,13 @@ def _check_proxies(
     running: t.Sequence[str],
     producer: str | None,
 ) -> Iterator[Finding]:
-    remedy = f"Run {typed_command('clients')}"
+    remedy = f"Run {typed_command('repair')}"
     for name, proxy in proxies.items():
         if proxy["error"]:
             message = f"Its client proxy is not working: {proxy['error']}."
             if name == producer:
                 message += " It produces the blocks, so the clients of the other members can fail too."
-            yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}", command="clients")
+            yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}", command="repair")
         elif unknown := [member for member in members if member not in proxy["unreached"]]:
             yield Finding(
                 _PROXY,
@@ -96,40 +96,39 @@ def _check_proxies(
                 name,
                 f"Its client proxy does not know {', '.join(unknown)}.",
                 remedy,
-                command="clients",
+                command="repair",
             )
         elif proxy["moved"] and name in running:
             message = (
                 f"Its TCP port {', '.join(map(str, proxy['moved']))} no longer listens on the addresses that the "
                 "client proxy intercepts. The proxy may expose the port, or let clients reach a follower."
             )
-            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="clients")
+            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="repair")
     if outdated := [name for name, proxy in proxies.items() if proxy["is_outdated"]]:
         message = (
             f"The client proxy of {', '.join(outdated)} is from version 1.1.0. Programs and containers on a member, "
             "such as nginx, bypass it."
         )
-        yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy, command="clients")
+        yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy, command="repair")
     if exposed := [name for name, proxy in proxies.items() if proxy["has_open_cli"]]:
         message = (
             f"The client proxy of {', '.join(exposed)} is from version 1.2.0. Every local account can change its "
             "access lists, and read its key for loopback ports if it has one."
         )
-        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="clients")
+        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="repair")
     elif admitting := [name for name, proxy in proxies.items() if proxy["admits_old_key"]]:
         message = (
             f"The client proxy of {', '.join(admitting)} still admits keys of version 1.2.0, which every local "
             "account could read."
         )
-        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="clients")
+        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="repair")
     for name in members if proxies else ():
         if name not in proxies:
             message = f"{name} has no client proxy, unlike other members. Its clients do not reach the leader."
-            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="clients")
+            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="repair")
 
 
 def _describe_start(run: Run, name: str) -> str:
-    """That also works while a member is down, unlike the playbook."""
     unit = str(run.settings.get("evnode_service")).removesuffix(".service")
     units = f"{service_unit(PROXY, unit)} {service_unit(PROXY_RULES, unit)}"
     return f", or 'systemctl start {units}' on {name} if they were only stopped"
@@ -156,9 +155,9 @@ def _check_routes(
             service = "watch service (evnode-watch-*.service)" if needs_watch else "node or execution client"
             remedy = (
                 f"Check that its {service} listens there, and that the firewalls admit the members without a limit on "
-                f"connections per source. If you have replaced a member, run {typed_command('clients')}"
+                f"connections per source. If you have replaced a member, run {typed_command('repair')}"
             )
-            yield Finding(_PROXY, DEGRADED, target, message, remedy, command="clients")
+            yield Finding(_PROXY, DEGRADED, target, message, remedy, command="repair")
     for name, proxy in proxies.items():
         if producer and proxy["unreached"].get(producer) == [] and list(proxy["leaders"]) != [producer]:
             targets = " and ".join(proxy["leaders"]) or "no member"
@@ -178,12 +177,12 @@ def _check_loopback_ports(run: Run, statuses: Mapping[str, Status], members: t.S
         f"TCP port {', '.join(map(str, sorted(unrouted)))} listens on loopback only, and the client proxy does not "
         "intercept it. Transactions that a front end such as nginx sends there on a follower are in no block."
     )
-    remedy = f"Run {typed_command('clients')}"
+    remedy = f"Run {typed_command('repair')}"
     if not unrouted <= chosen:
         setting = format_port_setting(intercepted | unrouted)
         remedy = f"Add '{setting}' to the inventory, without a port that takes no transactions. {remedy}"
     severity = NOTICE if chosen and not chosen & unrouted else DEGRADED
-    yield Finding("client-port-not-routed", severity, ALL, message, remedy, command="clients")
+    yield Finding("client-port-not-routed", severity, ALL, message, remedy, command="repair")
 
 
 def _list_loopback_ports(status: Status) -> set[int]:

@@ -18,6 +18,8 @@ from .._config.pruning import check_retention
 from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason, as_sentence
 from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
+from .._run.members import hosts_from
+from .._run.reference import describe_inventory_edit, find_recorded_sequencer
 from .._run.registered import Result
 from .._run.results import UnreadableHost, failure_of
 from .._run.run import Run, cluster_suffix
@@ -81,6 +83,15 @@ def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) 
         yield Finding(BACKUP_JOBS, NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")
 
 
+def outdated_inventory(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    """The run that has rolled back has the edit in its summary."""
+    recorded = None if run.result(Result.ROLLBACK_OUTCOME) else _find_recorded_sequencer(run, statuses)
+    if recorded:
+        message = f"A rollback has made {recorded} the single sequencer, but the inventory names another host."
+        edit = describe_inventory_edit(run.inventory_sequencer, recorded)
+        yield Finding("inventory-outdated", NOTICE, ALL, message, f"Update the inventory: {edit} or remove it.")
+
+
 def unknown_settings(run: Run, _statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     for name in run.settings.unknown:
         message = f"{name} is in the inventory, but is not a setting of this collection, so it is ignored."
@@ -120,6 +131,7 @@ def differing_binaries(_run: Run, statuses: Mapping[str, Status], _producer: str
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     backup_jobs,
+    outdated_inventory,
     unknown_settings,
     low_disks,
     short_retention,
@@ -153,12 +165,20 @@ def read_hosts(run: Run) -> Hosts:
     members = raft_members(run, profiles_of(statuses))
     if not members and any(status["mode"] in (Mode.RAFT, Mode.LOST) for status in statuses.values()):
         members = run.names  # no host has its Raft configuration any more
-    return Hosts(statuses, run.results.earlier_statuses(Result.VERIFICATION_HEALTH), unread, run.sequencer, members)
+    sequencer = _find_recorded_sequencer(run, statuses) or run.sequencer
+    return Hosts(statuses, run.results.earlier_statuses(Result.VERIFICATION_HEALTH), unread, sequencer, members)
+
+
+def _find_recorded_sequencer(run: Run, statuses: Mapping[str, Status]) -> str | None:
+    """The playbook status runs no discovery, and another run may have rolled back since its own."""
+    profiles = profiles_of(statuses)
+    hosts = hosts_from({name: profiles.get(name) for name in run.names})
+    return find_recorded_sequencer(hosts, run.ids, run.inventory_sequencer)
 
 
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
-    blocks = production(hosts, typed_command())
+    blocks = production(hosts, typed_command("repair"))
     problems = {name: member_problem(hosts, name) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
     findings = _collect_findings(run, hosts, blocks, problems)

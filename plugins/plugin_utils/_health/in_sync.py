@@ -86,7 +86,7 @@ NOT_JOINED = declare_rule(
     BLOCK,
     why="A member that is not configured for its cluster does not rejoin it after a restart.",
     evidence="the mode link.",
-    remedy=f"run {typed_command()}",
+    remedy=f"run {typed_command('repair')}",
 )
 CRASH_LOOP = declare_rule(
     "crash-loop",
@@ -173,7 +173,12 @@ def rebuild_command(name: str, status: Status) -> str:
 def not_joined(name: str) -> Finding:
     message = f"{name} is a member of the Raft cluster, but is not configured to run in it."
     return _finding(
-        NOT_JOINED.id, name, "does not run as a Raft member", message, f"Run {typed_command()}", command="migrate"
+        NOT_JOINED.id,
+        name,
+        "does not run as a Raft member",
+        message,
+        f"Run {typed_command('repair')}",
+        command="repair",
     )
 
 
@@ -208,8 +213,10 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
     is_down = status["crashes"] or status["unit_active"] is False or status["height"] is None
     if is_down and (disk := status.get("disk")) and disk["free"] < min(_FULL_BYTES, disk["total"] / 100):
         message = f"{name} is down, and the disk with {disk['path']} is full.{quote_last_error(status)}"
-        remedy = f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command()}"
-        return _finding(DISK_FULL, name, "its disk is full", message, remedy, command="migrate")
+        remedy = (
+            f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command('repair')}"
+        )
+        return _finding(DISK_FULL, name, "its disk is full", message, remedy, command="repair")
     if cause := status["reasons"].get("start"):
         remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
         return _finding(
@@ -233,9 +240,9 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
         advice, command = _remedy_for_error(status) or (CHECK_JOURNAL, None)
         message, remedy = (
             f"{name} is stopped.{quote_last_error(status)}",
-            f"{advice} To start it, run {typed_command()}",
+            f"{advice} To start it, run {typed_command('repair')}",
         )
-        return _finding(STOPPED, name, NOT_RESPONDING, message, remedy, command=command or "migrate")
+        return _finding(STOPPED, name, NOT_RESPONDING, message, remedy, command=command or "repair")
     return None
 
 

@@ -64,7 +64,9 @@ def installed_reasons(run: Run, statuses: Mapping[str, Status], _producer: str |
     if port and (lacking := [name for name, each in members.items() if each["watch_port"] not in (port, None)]):
         problems.append(f"Port {port}, for /leader and /metrics, is not set up on {', '.join(lacking)}.")
     if problems:
-        yield Finding("not-installed", DEGRADED, ALL, " ".join(problems), f"Run {typed_command()}", command="migrate")
+        yield Finding(
+            "not-installed", DEGRADED, ALL, " ".join(problems), f"Run {typed_command('repair')}", command="repair"
+        )
 
 
 def lacks_proxy(run: Run, statuses: Mapping[str, Status]) -> bool:

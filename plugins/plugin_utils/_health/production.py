@@ -31,8 +31,8 @@ _OUTAGE = "docs/troubleshoot/outage.md"
 class Hosts(t.NamedTuple):
     """``statuses``: the hosts that were read. ``unread``: the other hosts.
 
-    ``earlier``: the first of two readings. ``sequencer``: the host in evnode_sequencer. ``raft_members``: see
-    ``membership.raft_members``.
+    ``earlier``: the first of two readings. ``sequencer``: the host that produces blocks without a cluster.
+    ``raft_members``: see ``membership.raft_members``.
     """
 
     statuses: Mapping[str, Status]
@@ -59,8 +59,8 @@ class Production(t.NamedTuple):
     findings: Sequence[Finding]
 
 
-def production(hosts: Hosts, migrate: str) -> Production:
-    """Judge block production by the blocks themselves. ``migrate``: the command that starts stopped members."""
+def production(hosts: Hosts, repair: str) -> Production:
+    """Judge block production by the blocks themselves. ``repair``: the command that starts stopped members."""
     if units := find_other_units(hosts.statuses):
         message = f"No host has the unit in evnode_service, but they are members of a cluster with the unit {units}."
         return Production(False, None, [], [Finding(WRONG_UNIT, DOWN, ALL, message, f"Set evnode_service: {units}")])
@@ -86,7 +86,7 @@ def production(hosts: Hosts, migrate: str) -> Production:
         message = "New blocks arrive, but none of the hosts that were read produces them."
         remedy = "Check that the inventory lists every member, and that all of them are reachable."
         return Production(True, None, members, [Finding("producer-unknown", DEGRADED, ALL, message, remedy), *findings])
-    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, migrate), *findings])
+    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, repair), *findings])
 
 
 def find_other_units(statuses: Mapping[str, Status]) -> str | None:
@@ -272,7 +272,7 @@ def _may_have_unseen_producer(hosts: Hosts) -> bool:
     return _may_have_quorum(hosts) and (has_unknown_role or bool(_unseen_members(hosts)))
 
 
-def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
+def _why_stopped(hosts: Hosts, repair: str) -> Finding:
     size, running = len(hosts.raft_members), len(_running_members(hosts))
     has_node = any(status["unit_active"] for status in hosts.statuses.values())
     if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
@@ -297,8 +297,8 @@ def _why_stopped(hosts: Hosts, migrate: str) -> Finding:
     if hosts.in_maintenance and set(hosts.statuses) <= {*_running_members(hosts), *hosts.in_maintenance}:
         remedy = f"End the maintenance of {' or '.join(hosts.in_maintenance)}, or bring the other hosts back."
     elif any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
-        command = "migrate"
-        remedy = f"To start the stopped members and restore files that another tool has changed, run {migrate}"
+        command = "repair"
+        remedy = f"To start the stopped members and restore files that another tool has changed, run {repair}"
     else:
         remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"
     return Finding("no-quorum", DOWN, ALL, f"{message}{quorum(size)}.", remedy, command=command)

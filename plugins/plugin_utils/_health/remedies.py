@@ -7,12 +7,14 @@
 from __future__ import annotations
 
 from ...module_utils._node.quorum import quorum
-from .._findings.finding import DOWN, Finding
+from .._findings.finding import Finding
 from .._run.actions import ACTIONS, Absence
-from .._run.request import STAGES
 from .._run.run import Run
-from .in_sync import DISK_FULL, NOT_JOINED, STOPPED
+from .in_sync import NOT_JOINED
 from .production import Hosts
+
+_NEED_EVERY_HOST = (NOT_JOINED.id, "raft-firewall", "raft-accounts")
+"""The findings that a repair leaves as they are while a host is down."""
 
 
 def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
@@ -22,7 +24,7 @@ def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
         return finding._replace(remedy="Fix the error above and run the same command again.")
     unreachable = [name for name, host in hosts.unread.items() if host.is_unreachable and name in hosts.raft_members]
     if unreachable and _needs_every_host(hosts, finding, unreachable):
-        remedy = f"{finding.remedy.rstrip('.')} (that command is refused until you bring back {', '.join(unreachable)})"
+        remedy = f"{finding.remedy.rstrip('.')} (that has to wait until you bring back {', '.join(unreachable)})"
         return finding._replace(remedy=remedy)
     return finding
 
@@ -30,10 +32,9 @@ def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
 def _needs_every_host(hosts: Hosts, finding: Finding, unreachable: list[str]) -> bool:
     if finding.command is None:
         return False
-    if finding.command == "migrate":
-        # While a host is unreachable, that run starts stopped members, and does nothing else.
-        return finding.severity != DOWN and finding.id not in (STOPPED, DISK_FULL)
-    absence = Absence.REFUSED if finding.command in STAGES else ACTIONS[finding.command].unreachable
+    if finding.command == "repair":
+        return finding.id in _NEED_EVERY_HOST
+    absence = ACTIONS[finding.command].unreachable if finding.command in ACTIONS else Absence.REFUSED
     size = len(hosts.raft_members)
-    has_spare = size - len({*unreachable, *hosts.in_maintenance}) > quorum(size) and hosts.sequencer not in unreachable
+    has_spare = size - len({*unreachable, *hosts.in_maintenance}) > quorum(size)
     return absence is Absence.REFUSED or (absence is Absence.IF_SPARE and not has_spare)

@@ -38,7 +38,7 @@ class VerifyResult(CheckTable):
 def without_members_down(run: Run, results: Sequence[Finding]) -> list[Finding]:
     """Leave out that members do not respond if a rolling restart has worked without them, or in maintenance."""
     down = {name for names in run.results.parts(Result.RESTART_SCOPE, "down").values() for name in names}
-    down |= set(in_maintenance(run))
+    down |= {*in_maintenance(run), *(run.chain.get("down") or ())}
     return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]
 
 

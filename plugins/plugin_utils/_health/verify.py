@@ -329,7 +329,7 @@ RAFT_OFF = declare_rule(
     "leader.",
     evidence="the nodes' RPC responses.",
     message="This member's node is running with Raft disabled",
-    remedy=f"if the other members have a leader, stop this member's unit immediately and run {typed_command()} "
+    remedy=f"if the other members have a leader, stop this member's unit immediately and run {typed_command('repair')} "
     f"again. Otherwise use {typed_command('status')} to find the member with the latest blocks before you start any "
     "other",
 )
@@ -359,8 +359,8 @@ def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[Finding
     for member, status in answering.items():
         if status["raft"] is False:
             remedy = (
-                f"stop its unit immediately, then run {typed_command()} again. It can double-sign heights that "
-                "the other members produce"
+                f"stop its unit immediately, because it can double-sign heights that the other members produce. "
+                f"Then run {typed_command('repair')}"
             )
             if not leaders and could_lead < chain.quorum:
                 remedy = (

@@ -45,10 +45,10 @@ def describe_failure(receipts: Mapping[str, Receipt], sequencer: str) -> str | N
             f"{describe_manual_repair(sequencer, block['height'])} Then run {typed_command('rollback')} again."
         )
     others = [name for name, each in receipts.items() if name != sequencer and each and "abandoned_block" not in each]
-    target = others[0] if others else "another member"
+    target = others[0] if others else "MEMBER"
     rebuild = typed_command("rebuild", evnode_rebuild=sequencer, evnode_seed="copy")
     return (
-        f"Rollback aborted, and the members rejoined the cluster. {cause} To roll back to {target} instead, make it "
-        f"the host in evnode_sequencer, take {sequencer} out of the inventory, and run {typed_command('rollback')} "
-        f"again. To keep {sequencer} as the target, first run {rebuild}"
+        f"Rollback aborted, and the members rejoined the cluster. {cause} To roll back to {target} instead, run "
+        f"{typed_command('rollback', evnode_rollback_to=target, evnode_rollback_lost=sequencer)} and then once more "
+        f"without evnode_rollback_lost. To keep {sequencer} as the target, first run {rebuild}"
     )

@@ -108,7 +108,7 @@ def _require_cluster(run: Run) -> None:
         or chain["membership_differences"]
     ):
         raise HaError(
-            f"A backup needs a complete cluster of the members in the inventory. Run {typed_command()} first. "
+            f"A backup needs a complete cluster of the members in the inventory. Run {typed_command('repair')} first. "
             "No node was stopped."
         )
     if all(_why_client_is_unknown(run, name) for name in run.names):

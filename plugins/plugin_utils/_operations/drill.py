@@ -98,7 +98,7 @@ def _describe_election_delay(run: Run) -> str:
     if now_ms <= final_ms:
         return text
     # The drill has stopped the node whose lease needed the longer timeouts.
-    return f"{text} To shorten this to {span(final_ms)}, run {typed_command()}"
+    return f"{text} To shorten this to {span(final_ms)}, run {typed_command('repair')}"
 
 
 def check_da_before_drill(run: Run) -> DaDrill:

@@ -133,7 +133,7 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
         if run.chain["down"]:
             raise HaError(
                 f"{member} has stopped during this run, and was not started while another host is unreachable. To "
-                f"start it, run {typed_command()}"
+                f"start it, run {typed_command('repair')}"
             )
         # A member without a role does not count for the quorum, and its restart may restore it.
         return {"in_sync": in_sync}

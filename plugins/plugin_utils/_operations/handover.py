@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import functools
 import re
 import typing as t
 from collections.abc import Callable, Mapping
@@ -15,11 +16,13 @@ from ...module_utils._types.status import Receipt
 from .._findings.typed_command import typed_command
 from .._health.table import rows_from_modes
 from .._run.chain import Statistics, StatusRow
+from .._run.reference import describe_inventory_edit
 from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.vault import Verbatim
 from .abandoned_block import describe_failure, describe_removals
+from .rollback_target import rollback_command
 
 Verdict = t.Literal["healthy", "aborted", "unhealthy", "unknown"]
 
@@ -204,17 +207,18 @@ def cutover_sentence(outcome: Outcome, receipt: Receipt) -> str:
     )
 
 
-def rollback_sentence(back: Outcome, receipt: Receipt) -> str:
-    """Return the closing message of a failed rollback."""
+def rollback_sentence(back: Outcome, receipt: Receipt, command: str | None = None) -> str:
+    """Return the closing message of a failed rollback. ``command``: the one that repeats it."""
+    command = command or typed_command("rollback")
     if back.verdict in ("unhealthy", "unknown"):
         return (
             f"The sequencer's host reported no new block after the rollback ({back.reason}). Check it with "
-            f"{typed_command('status')} and then run {typed_command('rollback')} again."
+            f"{typed_command('status')} and then run {command} again."
         )
     produces = "which is producing blocks" if back.healthy else "but the sequencer's host has seen no new block since"
     return (
         f"Rollback aborted: {back.reason}. The members rejoined the cluster, {produces}. "
-        f"{_retry_advice(receipt, typed_command('rollback') + ' again')}"
+        f"{_retry_advice(receipt, command + ' again')}"
     )
 
 
@@ -236,7 +240,8 @@ def rollback_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the single sequencer, with the same keys."""
     results = run.results.by_member(Result.RAFT_BOOTSTRAP_HANDOVER, run.chain["raft_members"])
     outcome = _with_names(run, handover_outcome(results, run.sequencer, 1))
-    handover = _handover_result(run, outcome, rollback_sentence)
+    command = rollback_command(run, is_forced=bool(run.settings.get("evnode_rollback_trust")))
+    handover = _handover_result(run, outcome, functools.partial(rollback_sentence, command=command))
     receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
     if outcome.verdict != "healthy":
         handover["sentence"] = describe_failure(receipts, run.sequencer) or handover["sentence"]
@@ -248,7 +253,9 @@ def rollback_outcome(run: Run) -> HandoverResult:
         handover["producing"] = f"{run.sequencer} produces blocks as the single sequencer. {handover['short']}"
         # A change of members rolls back too, but then builds a new cluster.
         if run.chain["state"] != "regroup":
-            handover["note"] = f"{handover['short']} {_leftover_keys_note(run)}".rstrip()
+            handover["note"] = " ".join(
+                filter(None, [handover["short"], _inventory_note(run), _leftover_keys_note(run)])
+            )
             summary = f"{run.sequencer} produces blocks as the single sequencer. {handover['note']}"
             handover["stats"] = {**handover["stats"], "evnode_summary": summary}
         handover["members"] = rows_from_modes(
@@ -268,6 +275,11 @@ def _describe_transfers(receipts: Mapping[str, Receipt], handover_s: float | Non
         return f"{transfers} before the rollback added downtime that was not measured."
     added_s = sum(filter(None, downtimes))
     return f"{transfers} before the rollback added {added_s:.1f} s (total downtime {handover_s + added_s:.1f} s)."
+
+
+def _inventory_note(run: Run) -> str | None:
+    edit = describe_inventory_edit(run.inventory_sequencer, run.sequencer, run.lost)
+    return f"Now update the inventory: {edit}." if edit else None
 
 
 def _leftover_keys_note(run: Run) -> str:

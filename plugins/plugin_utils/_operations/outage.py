@@ -164,12 +164,18 @@ def read_reports(run: Run) -> tuple[list[Report], list[str]]:
     return reports, [names.get(node_id, node_id) for node_id in membership] or run.names
 
 
+def _explain_start(run: Run) -> str:
+    if run.tags.selected & {"resume", "repair"}:
+        return ""
+    if run.chain["unread"]:
+        return ", because another host is unreachable"
+    return ", because too few members were running for a quorum" if run.chain["lacks_quorum"] else ""
+
+
 def recover_from_outage(run: Run) -> OutageRecovery:
     """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
     decision = choose_members_to_start(*read_reports(run))
-    reason = "another host is unreachable" if run.chain["unread"] else "too few members were running for a quorum"
-    because = "" if "resume" in run.tags.selected else f", because {reason}"
-    sentences = [f"Started {', '.join(decision.start)}{because}."] if decision.start else []
+    sentences = [f"Started {', '.join(decision.start)}{_explain_start(run)}."] if decision.start else []
     if decision.reason:
         awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""
         sentences.append(f"Some members were left stopped: {decision.reason}.{awaited}")

@@ -80,10 +80,10 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
     setting = run.settings.get("evnode_restart")
     named = [] if _ALL in setting else setting
     stopped = [name for name in run.names if name not in unreadable and name not in raft_nodes]
-    # While a host is unreadable, only a run without tags starts members: it first checks for outdated Raft logs.
+    # While a host is unreadable, only repair and migrate start members: they first check for outdated Raft logs.
     down = [*unreadable, *(name for name in stopped if unreadable or (named and name not in named))]
     selected = [name for name in run.names if name in (named or run.names) and name not in down]
-    start = f"To start stopped members, run {typed_command()}"
+    start = f"To start stopped members, run {typed_command('repair')}"
     if refused := [name for name in named if name in down]:
         remedy = start if set(refused) & set(stopped) else REPLACE_HINT
         raise HaError(
@@ -258,7 +258,7 @@ def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
                 f"members are reachable. When it is back, run {command}{binary}"
             )
         elif name in scope["down"]:
-            yield f"{name} is down and was not started. To start it, run {typed_command()}"
+            yield f"{name} is down and was not started. To start it, run {typed_command('repair')}"
         elif name not in scope["selected"] and _has_restarted(result):
             yield f"Restart pending on {name}: {result['restart_reason']}. To apply it, run {command}"
 

@@ -45,7 +45,13 @@ from .._run.registered import Result
 from .._run.results import Registered, reason_of
 from .._run.run import Run
 from .._run.running_nodes import block_age_s, block_time_of, height_of
-from .rollback_target import describe_avoidable_orphan, describe_orphan, describe_unequal_binaries
+from .rollback_target import (
+    describe_avoidable_orphan,
+    describe_orphan,
+    describe_unequal_binaries,
+    refuse_missing_target,
+    rollback_command,
+)
 
 _FAILOVER_S = 10.0
 """A chain that is electing a leader, or a busy host, does not count as stopped."""
@@ -159,6 +165,8 @@ def _is_producing(run: Run, cluster: _Cluster) -> bool:
 
 
 def _check_target(run: Run, cluster: _Cluster, *, is_forced: bool) -> str | None:
+    if run.sequencer in cluster.members and cluster.members[run.sequencer].get("is_rebuilding"):
+        return f"{run.sequencer} is being rebuilt. Finish that, or choose another target with evnode_rollback_to."
     # A forced rollback does without a member that cannot start.
     members = {name: status for name, status in cluster.members.items() if not is_forced or status["height"]}
     if unequal := describe_unequal_binaries(run, members):
@@ -203,7 +211,7 @@ def _describe_abandoned(cluster: _Cluster) -> str:
     return (
         f"The execution client of {names[0]} has an abandoned block, so its node could not confirm the last block. "
         f"Run {typed_command('restart', evnode_restart=names[0])} first. If that cannot remove the block, rebuild "
-        f"{names[0]}, or take it out of the inventory. See docs/migrate/evm.md#abandoned-block."
+        f"{names[0]}, or name it in evnode_rollback_lost. See docs/migrate/evm.md#abandoned-block."
     )
 
 
@@ -289,8 +297,9 @@ def rollback_error(
             ""
             if trust == sequencer
             else (
-                f"evnode_rollback_trust is {trust}, but the host in the group evnode_sequencer is {sequencer}. Set "
-                "both to the host whose block store you want to keep."
+                f"evnode_rollback_trust is {trust}, but a membership change rolls back to {sequencer}, the host in "
+                f"evnode_sequencer. To keep the block store of {trust}, first run "
+                f"{typed_command('rollback', evnode_rollback_trust=trust)} on its own."
             )
         )
     advice = (
@@ -300,12 +309,17 @@ def rollback_error(
     total = len(statuses) + len(left_out)
     if len(left_out) >= quorum(total):
         return (
-            f"{', '.join(left_out)} are missing from the inventory. They are a quorum of the cluster's {total} "
-            f"members, so they may have blocks that no other member has. {advice}"
+            f"{', '.join(left_out)} are lost, or missing from the inventory. They are a quorum of the cluster's "
+            f"{total} members, so they may have blocks that no other member has. {advice}"
         )
     silent = {name: reason for name, result in statuses.items() if (reason := reason_of(result))}
     if silent:
         reasons = "; ".join(f"{name} {why}" for name, why in sorted(silent.items()))
+        if len(left_out) + len(silent) < quorum(total):
+            advice = (
+                "Bring all members back and run again. To do without permanently lost ones, which loses no block, add "
+                f"{','.join(sorted(silent))} to evnode_rollback_lost."
+            )
         return f"A member that could not be queried may have blocks that no other member has: {reasons}. {advice}"
     member_statuses: dict[str, Status | None] = {
         name: (result or {}).get("status") for name, result in statuses.items()
@@ -353,6 +367,8 @@ def max_height(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
 
 def check_rollback(run: Run) -> RollbackCheck:
     """Return what the handover of a rollback has to know. Raises HaError if the rollback is refused."""
+    if "rollback" in run.tags.selected:
+        refuse_missing_target(run)
     check_start(run)
     chain, last_block = run.chain, recorded_last_block(run, Result.ROLLBACK_STATUS)
     if chain["state"] == "single":
@@ -361,7 +377,7 @@ def check_rollback(run: Run) -> RollbackCheck:
         lost = ", ".join(chain["hosts_without_config"])
         raise HaError(
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
-            f"run {typed_command()} first, then {typed_command('rollback')} again."
+            f"run {typed_command('repair')} first, then {rollback_command(run)} again."
         )
     if run.values.get("cutover"):
         return check_automatic(run, last_block)

@@ -6,12 +6,43 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
+from ...module_utils._system.errors import HaError
+from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.typed_command import typed_command
 from .._health.in_sync import rebuild_command
 from .._run.run import Run
+
+
+def rollback_command(run: Run, *, target: str = "", lost: Sequence[str] = (), is_forced: bool = False) -> str:
+    """Return the command of this rollback, with another target or further lost members."""
+    target, variables = target or run.sequencer, {}
+    if is_forced:
+        variables["evnode_rollback_trust"] = target
+    elif target != run.inventory_sequencer:
+        variables["evnode_rollback_to"] = target
+    if run.lost or lost:
+        variables["evnode_rollback_lost"] = ",".join(dict.fromkeys([*run.lost, *lost]))
+    return typed_command("rollback", **variables)
+
+
+def refuse_missing_target(run: Run) -> None:
+    """Raise HaError if the target is down. The operator has to choose another one."""
+    name, profiles = run.sequencer, run.profiles
+    members = [other for other, profile in profiles.items() if profile["mode"] == Mode.RAFT]
+    if (
+        not members
+        or run.reference["kind"] == "recorded"
+        or (name in profiles and profiles[name]["mode"] != Mode.ABSENT)
+    ):
+        return
+    reason = run.chain["unread"].get(name, "its host has no node").rstrip(".")
+    raise HaError(
+        f"Cannot roll back to {name}: {reason}. Nothing was changed. Bring it back. If it is permanently lost, choose "
+        f"one of {', '.join(members)} as MEMBER, and run {rollback_command(run, target='MEMBER', lost=[name])}"
+    )
 
 
 def describe_unequal_binaries(run: Run, members: Mapping[str, Status]) -> str | None:
@@ -45,6 +76,6 @@ def describe_avoidable_orphan(sequencer: str, members: Mapping[str, Status]) -> 
     if not orphan or not intact:
         return None
     return (
-        f"{orphan} Make {intact[0]} the host in evnode_sequencer instead, or run "
+        f"{orphan} Choose another target with -e evnode_rollback_to={intact[0]}, or run "
         f"{rebuild_command(sequencer, members[sequencer])} first. See docs/troubleshoot/fork.md#orphaned-block."
     )

@@ -18,7 +18,7 @@ from .._clients.peers import will_be_peered
 from .._clients.proxy import plan_proxy
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
-from .._findings.typed_command import typed_command
+from .._findings.typed_command import is_job, typed_command
 from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
@@ -158,11 +158,15 @@ def _require_approval(run: Run) -> None:
     elif chain["state"] == "replace":
         changes.insert(0, f"the host of {', '.join(chain['joining'])}")
     summary = f" It changes {', '.join(changes)}." if changes else ""
-    # A repair may have started stopped members by now.
-    outcome = "No setting was changed" if "repair" in run.tags.selected else "Nothing was changed"
+    has_started = (run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start")
+    outcome = "Only stopped members were started" if has_started else "Nothing was changed"
+    remedy = (
+        f"Review it with {typed_command('plan')} and without evnode_approved_plan, then approve the new fingerprint"
+    )
+    if is_job():
+        remedy = f"To review and approve the new plan, run {typed_command()}"
     raise HaError(
-        f"The plan differs from the approved one in: {', '.join(mismatch.parts)}.{summary} {outcome}. Review it "
-        f"with {typed_command('plan')} and without evnode_approved_plan, then approve the new fingerprint. "
+        f"The plan differs from the approved one in: {', '.join(mismatch.parts)}.{summary} {outcome}. {remedy}. "
         f"Approved: {approved}, current: {current}"
     )
 
@@ -249,7 +253,7 @@ def check_start(run: Run) -> None:
             "Nothing was changed."
         )
     # Only here, because a run without tags has to start the other stopped members first.
-    if chain["changes"] and chain["state"] != "single" and in_maintenance(run):
+    if chain["changes"] and chain["state"] != "single" and set(in_maintenance(run)) - set(chain["down"]):
         raise refusal(run, "This run would change it, or the membership.")
     if _is_bound_by_approval(run):
         _require_approval(run)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
+from .._findings.typed_command import is_job
 from .._findings.typed_command import wrap as wrap_to_width
 
 WIDTH = 88  # the stdout callback indents messages by 10 columns
@@ -45,6 +46,9 @@ def format_plan(
 def format_next_command(command: str, fingerprint: str | None, *, has_extra_vars: bool) -> list[str]:
     """Return the lines that end a plan. Fingerprint and command are never wrapped, because they are copied."""
     lines = [""]
+    if is_job():
+        lines += [f"Fingerprint: evnode_approved_plan={fingerprint}"] if fingerprint else []
+        return [*lines, f"To apply the plan, approve it in {command}."]
     if fingerprint:
         lines += [
             "To refuse any plan other than this one, pass this variable with -e:",

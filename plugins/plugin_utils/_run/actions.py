@@ -29,7 +29,8 @@ class Action(t.NamedTuple):
 
     ``needs_cluster``: refuse a single sequencer. ``needs_membership``: refuse an inventory that differs from the Raft
     membership. ``unreachable`` and ``in_maintenance``: what applies if a member is in that state. ``during_halt``:
-    whether it may run while a member is halted.
+    whether it may run while a member is halted. ``before_inventory_edit``: whether it may run after a rollback to
+    another host than the one in evnode_sequencer.
     """
 
     needs_cluster: bool = True
@@ -37,27 +38,36 @@ class Action(t.NamedTuple):
     unreachable: Absence = Absence.REFUSED
     in_maintenance: Absence = Absence.REFUSED
     during_halt: bool = False
+    before_inventory_edit: bool = False
 
 
 _WITHOUT_CLUSTER = Action(needs_cluster=False, needs_membership=False, in_maintenance=Absence.UNCHECKED)
 _IN_ANY_STATE = _WITHOUT_CLUSTER._replace(unreachable=Absence.UNCHECKED)
 _ALSO_HALTED = _IN_ANY_STATE._replace(during_halt=True)
+_IF_SPARE = Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE)
 
 ACTIONS: Mapping[str, Action] = {
-    "status": _ALSO_HALTED,
+    "status": _ALSO_HALTED._replace(before_inventory_edit=True),
+    "repair": Action(
+        needs_cluster=False,
+        needs_membership=False,
+        unreachable=Absence.DOWN,
+        in_maintenance=Absence.DOWN,
+        before_inventory_edit=True,
+    ),
     "adopt": _WITHOUT_CLUSTER,
     "backup": Action(needs_membership=False, unreachable=Absence.DOWN, in_maintenance=Absence.DOWN, during_halt=True),
     "restore": _WITHOUT_CLUSTER,
-    "lead": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
-    "restart": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.IF_SPARE),
+    "lead": _IF_SPARE,
+    "restart": _IF_SPARE,
     "rebuild": Action(in_maintenance=Absence.UNCHECKED),
     "rotate": Action(needs_cluster=False),
     "drill": Action(),
-    "rollback": _IN_ANY_STATE,
+    "rollback": _IN_ANY_STATE._replace(before_inventory_edit=True),
     "remove": _WITHOUT_CLUSTER,
-    "maintenance": Action(unreachable=Absence.IF_SPARE, in_maintenance=Absence.UNCHECKED),
+    "maintenance": _IF_SPARE._replace(in_maintenance=Absence.UNCHECKED),
     "halt": _ALSO_HALTED._replace(needs_cluster=True),
-    "resume": _ALSO_HALTED,
+    "resume": _ALSO_HALTED._replace(before_inventory_edit=True),
 }
 
 

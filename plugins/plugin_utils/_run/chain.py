@@ -15,6 +15,19 @@ ChainState = t.Literal["single", "committed", "cluster", "regroup", "replace", "
 Seed = t.Literal["follow", "copy"]
 
 
+class Reference(t.TypedDict):
+    """The variable ``discovery_reference``: the member that has the role of the sequencer host in this run.
+
+    ``inventory``: it is the host in evnode_sequencer. ``stand-in``: that host is down, and this one only supplies
+    settings and keys. ``target``: the operator has named it for a rollback. ``recorded``: an earlier rollback has made
+    it the single sequencer. ``notice``: a sentence about any but the first kind.
+    """
+
+    name: str
+    kind: t.Literal["inventory", "stand-in", "target", "recorded"]
+    notice: str
+
+
 class _MemberFactsRequired(t.TypedDict):
     name: str
     node_id: str
@@ -85,11 +98,11 @@ class ChainFacts(t.TypedDict):
     ``missing``: the node ids that the inventory lacks. ``raft_members``, ``waiting`` and ``away``: see
     ``MembersByMode``.
 
-    ``unread``: the error of each host that could not be read. ``down``: those of them that this run works without,
-    because a quorum remains. ``hosts_without_config``: members whose configuration was removed. ``starting``: members
-    of an existing cluster whose node has to be started or enabled. ``joining``: hosts that become members. ``seed``:
-    ``follow``, or ``copy`` with ``seed_from`` as the source. ``installed``: the values of settings that the inventory
-    leaves unset.
+    ``unread``: the error of each host that could not be read, or that is blank and counts as down. ``down``: the
+    members that this run works without. ``hosts_without_config``: members whose configuration was removed.
+    ``starting``: members of an existing cluster whose node has to be started or enabled. ``joining``: hosts that become
+    members. ``seed``: ``follow``, or ``copy`` with ``seed_from`` as the source. ``installed``: the values of settings
+    that the inventory leaves unset.
     """
 
     run: str

@@ -53,6 +53,7 @@ class Host(t.NamedTuple):
     ``cluster``: number of the newest cluster that it has been a member of, 0 for none. ``membership``: Raft address of
     each member of that cluster by node id. ``is_running``: whether its unit is active. ``was_handed_over``: whether it
     took part in a handover. ``leads``: whether its node leads the cluster, None if it is in none or did not answer.
+    ``rolled_back_to``: the node id of the single sequencer, if its last handover was a rollback.
     """
 
     mode: str | None = None
@@ -61,6 +62,7 @@ class Host(t.NamedTuple):
     is_running: bool = False
     was_handed_over: bool = False
     leads: bool | None = None
+    rolled_back_to: str | None = None
 
 
 def describe_differing_settings(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
@@ -111,10 +113,7 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
     if host.mode in (None, Mode.ABSENT, Mode.LOST) or not members:
         return None
     number, newest = host.cluster, max(hosts[name].cluster for name in members)
-    wipe = (
-        f"To make {sequencer} a member again, put another member into evnode_sequencer, remove the node's home "
-        f"directory on {sequencer}, and run with -e evnode_wiped={sequencer}."
-    )
+    wipe = f"To make {sequencer} a member again, wipe its host, and run with -e evnode_wiped={sequencer}."
     if newest > number:
         newer = [name for name in members if hosts[name].cluster == newest]
         known = f"only knows cluster {number}" if number else "knows no cluster"
@@ -231,7 +230,7 @@ def group_by_mode(hosts: Mapping[str, Host], sequencer: str, members: Sequence[M
 
 
 def membership_change_error(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
-    """Return why the members of the cluster cannot be changed, empty if they can."""
+    """Return why the members of the cluster cannot be changed through a rollback to ``sequencer``, or nothing."""
     mode = hosts.get(sequencer, Host()).mode
     if mode != Mode.RAFT:
         return (
@@ -277,4 +276,5 @@ def _host(profile: Profile) -> Host:
         is_running=profile["active_state"] == "active",
         was_handed_over=bool(profile["handed_over"]),
         leads=profile["node"]["leads"],
+        rolled_back_to=profile.get("rolled_back_to"),
     )

@@ -50,6 +50,7 @@ class Request(t.TypedDict):
     plans_alone: bool
     warning: str
     single_run_settings: t.Sequence[str]
+    lost: t.Sequence[str]
 
 
 def request(run: Run) -> Verbatim[Request]:
@@ -57,7 +58,7 @@ def request(run: Run) -> Verbatim[Request]:
 
     ``facts``: whether settings use host facts, which then have to be gathered. ``plans_alone``: whether only the tag
     ``plan`` was given, which includes preflight. ``single_run_settings``: settings in the inventory that are meant for
-    a single run. Raises HaError.
+    a single run. ``lost``: the members that a rollback leaves out. Raises HaError.
     """
     if not run.names:
         raise HaError(
@@ -72,20 +73,23 @@ def request(run: Run) -> Verbatim[Request]:
     if len(verbs) > 1:
         named = " and ".join(verbs)
         raise HaError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")
+    if verbs == ["repair"] and (stages := sorted(requested_tags & {*STAGES, "prepare", "all", "tagged"})):
+        raise HaError(f"The tags repair and {stages[0]} cannot be combined. Run repair alone. Nothing was changed.")
     given = load_extra_vars(DataLoader())  # as Ansible has read them at the start of this run
     _refuse_unknown_settings(given)
     _refuse_wrong_types(run)
     if verbs == ["lead"]:
         _refuse_successor(run)
     _refuse_wrong_members(run, verbs, given)
+    if verbs == ["rollback"]:
+        _refuse_wrong_target(run)
     _refuse_incomplete_rotation(run, verbs, given)
     _refuse_incomplete_restore(run, verbs, given)
     if not verbs:
         _refuse_old_ansible()
         _refuse_unknown_members(run)
-        _refuse_wiped_sequencer(run)
     if (
-        verbs in ([], ["status"])
+        verbs in ([], ["repair"], ["status"])
         and run.settings.get("evnode_monitoring_dir")
         and not run.settings.get("evnode_watch_port")
     ):
@@ -101,6 +105,8 @@ def request(run: Run) -> Verbatim[Request]:
         tags |= {"preflight"}
     if "prepare" in tags - skipped:
         tags |= PREPARE
+    if verbs == ["repair"]:
+        tags |= {"all"}  # the stages that it shares behave as in a run without tags
     facts = any(map(run.settings.uses_facts, specs()))
     single_run_settings = [
         setting
@@ -113,6 +119,7 @@ def request(run: Run) -> Verbatim[Request]:
         "plans_alone": plans_alone,
         "warning": " ".join(f"{notice}." for notice in run.settings.outdated),
         "single_run_settings": single_run_settings,
+        "lost": _lost_members(run) if verbs == ["rollback"] else [],
     }
 
 
@@ -139,11 +146,17 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         ("maintenance", "evnode_maintenance"),
         ("halt", "evnode_halt"),
         ("remove", "evnode_uninstall"),
+        ("rollback", "evnode_rollback_to"),
+        ("rollback", "evnode_rollback_lost"),
     ):
-        if not verbs and setting in given and run.settings.get(setting):
+        if verbs in ([], ["repair"]) and setting in given and run.settings.get(setting):
             raise HaError(
                 f"{setting} has no effect in this run. Use it with {typed_command(verb)} instead. Nothing was changed."
             )
+    if verbs == ["repair"] and "evnode_wiped" in given and (wiped := run.settings.get("evnode_wiped")):
+        raise HaError(
+            f"repair replaces no host. Nothing was changed. To replace it, run {typed_command(evnode_wiped=wiped)}"
+        )
     unknown = [name for name in run.settings.get("evnode_restart") if name not in ("all", *run.names)]
     if verbs == ["restart"] and unknown:
         raise HaError(
@@ -162,6 +175,32 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         raise HaError(
             f"evnode_rebuild must name the member to rebuild, one of {members}, but it is {member!r}. Set it with "
             "-e evnode_rebuild=<member>. Nothing was changed."
+        )
+
+
+def _lost_members(run: Run) -> list[str]:
+    return [name.strip() for name in run.settings.get("evnode_rollback_lost")]
+
+
+def _refuse_wrong_target(run: Run) -> None:
+    """Raise HaError unless a rollback has one target that is not lost. No run picks one by itself."""
+    target, trust, lost = run.settings.rollback_target, run.settings.get("evnode_rollback_trust"), _lost_members(run)
+    named = {"evnode_rollback_trust": [trust], "evnode_rollback_to": [target], "evnode_rollback_lost": lost}
+    for setting, names in named.items():
+        if unknown := [name for name in names if name and name not in run.names]:
+            raise HaError(
+                f"{setting} names {unknown[0]!r}, which is not a member. The members are {', '.join(run.names)}. "
+                "Nothing was changed."
+            )
+    if trust and trust != target:
+        raise HaError(
+            f"evnode_rollback_to is {target}, but evnode_rollback_trust is {trust}. Name only the member whose block "
+            "store you want to keep. Nothing was changed."
+        )
+    if (target or run.sequencer) in lost:
+        raise HaError(
+            f"{target or run.sequencer} is the target of the rollback, but evnode_rollback_lost names it. Choose "
+            "another member with -e evnode_rollback_to=<member>. Nothing was changed."
         )
 
 
@@ -242,17 +281,6 @@ def _refuse_unknown_members(run: Run) -> None:
                 f"{name} is {member!r}, which is not a member. Set it to one of {', '.join(run.names)}. "
                 "Nothing was changed."
             )
-
-
-def _refuse_wiped_sequencer(run: Run) -> None:
-    """Raise HaError if the host whose settings all members get is the one that has lost them."""
-    wiped = str(run.settings.get("evnode_wiped") or "")
-    if wiped and wiped == run.sequencer:
-        raise HaError(
-            f"{wiped} is marked as lost by evnode_wiped, but it is in the group evnode_sequencer. That group needs a "
-            f"running member, from which the new host gets its keys and settings. Move {wiped} to evnode_joiners and "
-            "another member to evnode_sequencer, then run the same command again. Nothing was changed."
-        )
 
 
 def _refuse_old_ansible() -> None:

@@ -82,6 +82,8 @@ RULES = {
     "evnode_restore_sha256": Rules(listed=False),
     "evnode_resume_accept_lag": Rules(alike=True, once=True),
     "evnode_resume_destroyed": Rules(alike=True, once=True),
+    "evnode_rollback_lost": Rules(alike=True, once=True),
+    "evnode_rollback_to": Rules(alike=True, once=True),
     "evnode_rollback_trust": Rules(alike=True, once=True),
     "evnode_secure_logging": Rules(),
     "evnode_seed": Rules(alike=True, planned="seed"),

@@ -16,7 +16,7 @@ from ...module_utils._system.host_port import host_of
 from ...module_utils._types.profile import Profile
 from .._findings.typed_command import typed_command
 from .addresses import found_on_hosts, is_address
-from .chain import ChainFacts
+from .chain import ChainFacts, Reference
 from .installed import merge_installed
 from .registered import Result
 from .results import HostVariables, TaskResults
@@ -57,8 +57,8 @@ class Run:
         self._variables, self._task_tags = variables or {}, task_tags
         self._groups = self._variables.get("groups") or {}
         self._hostvars = HostVariables(self._variables.get("hostvars") or {})
-        reference = self.sequencer or next(iter(self.names), "")
-        self.settings = Settings(self._hostvars, self.names, reference, lambda: self._installed)
+        first = self.inventory_sequencer or next(iter(self.names), "")
+        self.settings = Settings(self._hostvars, self.names, first, lambda: self._installed)
         self.results = TaskResults(self._hostvars, self.names)
 
     @functools.cached_property
@@ -77,9 +77,18 @@ class Run:
         skipped = {str(tag) for tag in self.variable("ansible_skip_tags") or []}
         return Tags(given, set(request["tags"]) if request else given, skipped, set(self._task_tags))
 
+    @functools.cached_property
+    def lost(self) -> list[str]:
+        """The members that a rollback treats as if they had been removed from the inventory."""
+        request = self._hostvars.of("localhost").get(Result.DISCOVERY_REQUEST.value) or {}
+        return [str(name) for name in request.get("lost") or []]
+
     @property
     def names(self) -> list[str]:
-        return [str(name) for name in self._groups.get("evnode_members") or []]
+        return self._group("evnode_members")
+
+    def _group(self, group: str) -> list[str]:
+        return [str(name) for name in self._groups.get(group) or [] if name not in self.lost]
 
     @property
     def host(self) -> str:
@@ -87,18 +96,36 @@ class Run:
         return str(self._variables["inventory_hostname"])
 
     @property
-    def sequencers(self) -> list[str]:
-        """The hosts in the group evnode_sequencer. A valid inventory has one."""
-        return [str(name) for name in self._groups.get("evnode_sequencer") or []]
+    def inventory_sequencer(self) -> str:
+        """The first host in the group evnode_sequencer, empty if it has none."""
+        return str(next(iter(self._groups.get("evnode_sequencer") or []), ""))
+
+    @property
+    def reference(self) -> Reference:
+        """What ``choose_reference`` has decided. Before it, and in a run without discovery, the inventory applies."""
+        chosen = self.result(Result.DISCOVERY_REFERENCE) or {}
+        if "name" in chosen:
+            return t.cast("Reference", chosen)
+        return {"name": self.inventory_sequencer, "kind": "inventory", "notice": ""}
 
     @property
     def sequencer(self) -> str:
-        """The host that produces blocks alone before or after a handover, empty if the inventory names none."""
-        return next(iter(self.sequencers), "")
+        """The reference: the source of settings and keys, and the single sequencer before or after a handover."""
+        return str(self.reference["name"])
+
+    @property
+    def sequencers(self) -> list[str]:
+        """The group evnode_sequencer, with the reference in place of its host. A valid inventory has one."""
+        return self._group("evnode_sequencer") if self.reference["kind"] == "inventory" else [self.sequencer]
 
     @property
     def joiners(self) -> list[str]:
-        return [str(name) for name in self._groups.get("evnode_joiners") or []]
+        """The group evnode_joiners, in which the reference has changed places with the host in evnode_sequencer."""
+        if self.reference["kind"] == "inventory":
+            return self._group("evnode_joiners")
+        return [
+            name for name in self._group("evnode_sequencer") + self._group("evnode_joiners") if name != self.sequencer
+        ]
 
     @property
     def chain(self) -> ChainFacts:
@@ -119,7 +146,7 @@ class Run:
         profile = self.find_sequencer_profile()
         if profile is None:
             raise HaError(
-                f"This task needs the configuration of the host in evnode_sequencer ({self.sequencer or 'none'}), "
+                f"This task needs the configuration of the sequencer host ({self.sequencer or 'none'}), "
                 f"which could not be read. Run {typed_command('preflight')} to see why."
             )
         return profile
@@ -139,9 +166,9 @@ class Run:
     @property
     def profiles(self) -> dict[str, Profile]:
         """The profile of each member that discovery has read. ``chain["unread"]`` has the others."""
-        return {
-            name: profile for name, profile in self.results.parts(Result.DISCOVERY_SELF, "sequencer").items() if profile
-        }
+        profiles = self.results.parts(Result.DISCOVERY_SELF, "sequencer")
+        blank = [name for name in self.chain.get("down") or () if name in self.chain["unread"]]
+        return {name: profile for name, profile in profiles.items() if profile and name not in blank}
 
     @functools.cached_property
     def addresses(self) -> dict[str, str]:

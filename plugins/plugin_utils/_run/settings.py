@@ -87,6 +87,11 @@ class Settings:
         return str(self.get("evnode_successor") or self.get("evnode_leader") or "")
 
     @property
+    def rollback_target(self) -> str:
+        """The member that the operator has named as the single sequencer, with the tag ``rollback``."""
+        return str(self.get("evnode_rollback_to") or self.get("evnode_rollback_trust"))
+
+    @property
     def outdated(self) -> list[str]:
         """A sentence with the replacement for each setting or value of an earlier release."""
         set_by_hosts = {

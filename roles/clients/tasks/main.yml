@@ -19,7 +19,8 @@
 - name: Install the watch service
   ansible.builtin.include_tasks:
     file: leader.yml
-  when: evnode_http_port | int > 0
+  # A repair of a single sequencer installs nothing.
+  when: evnode_http_port | int > 0 and not (discovery_chain.state == 'single' and 'repair' in evnode_run_tags)
 
 - name: Set up or remove the client proxy
   ansible.builtin.include_tasks:

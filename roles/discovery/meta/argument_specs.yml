@@ -134,10 +134,20 @@ argument_specs:
         description: Timeout in seconds for the cluster's first block.
         type: int
         default: 60
+      evnode_rollback_to:
+        description: With C(rollback), the member that becomes the single sequencer, instead of the host in
+          C(evnode_sequencer).
+        type: str
+        default: ""
+      evnode_rollback_lost:
+        description: With C(rollback), the permanently lost members. The run treats them as removed from the inventory.
+        type: list
+        elements: str
+        default: []
       evnode_rollback_trust:
-        description: Forces a rollback from this member's block store, if the other members are unreachable, keep crashing
-          or have a different history, or if no store has the last committed blocks. It must be the host in
-          C(evnode_sequencer). Blocks that its store lacks are lost, and their heights are signed again.
+        description: Forces a rollback to this member, if the other members are unreachable, keep crashing or have a
+          different history, or if no store has the last committed blocks. Blocks that its store lacks are lost, and
+          their heights are signed again.
         type: str
         default: ""
       evnode_uninstall:
@@ -152,8 +162,8 @@ argument_specs:
         type: str
         default: ""
       evnode_approved_plan:
-        description: Fingerprint of the approved plan, as shown by C(plan). Stages that change anything refuse a
-          different plan and report the differences. If empty, no approval is required.
+        description: Fingerprint of the approved plan, as shown by C(plan). C(migrate) and C(repair) refuse any change
+          that it does not cover. If empty, no approval is required.
         type: str
         default: ""
       evnode_take_over:

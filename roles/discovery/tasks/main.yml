@@ -5,18 +5,20 @@
   ansible.builtin.set_fact:
     discovery_began: true
 
-- name: Read the node's unit and configuration
-  evnode.sequencer_ha.sequencer_info:
-    unit: "{{ evnode_unit }}"
-    overrides: "{{ evnode_overrides }}"
-    judge: "{{ evnode_is_sequencer and 'rollback' not in evnode_run_tags }}"
-    material: "{{ evnode_is_sequencer }}"
-    config: true
-    setting_types: "{{ evnode_config_overrides | default({}, true) | length > 0 }}"
-  timeout: 300
-  register: discovery_self
-  no_log: true # it may hold a DA token
-  ignore_errors: true # one error lists all unreadable members
+- name: Read the members
+  ansible.builtin.import_tasks:
+    file: read.yml
+
+- name: Choose the member that supplies settings and keys
+  evnode.sequencer_ha.decide:
+    about: choose_reference
+  run_once: true
+  register: discovery_reference
+
+- name: Use a member that is not the inventory's sequencer host
+  ansible.builtin.include_tasks:
+    file: reference.yml
+  when: discovery_reference.kind != 'inventory' and evnode_is_sequencer
 
 - name: Determine the chain's state and the required steps
   evnode.sequencer_ha.decide:

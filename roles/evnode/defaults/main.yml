@@ -33,6 +33,8 @@ evnode_execution_service: "" # the execution client's unit; set it to copy its d
 # --- The cutover ------------------------------------------------------------------------------------------------------
 evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process
 evnode_health_timeout: 60
+evnode_rollback_to: "" # with rollback: the member that becomes the single sequencer, instead of the host in evnode_sequencer
+evnode_rollback_lost: [] # with rollback: members that are permanently lost
 evnode_rollback_trust: "" # force a rollback from this host's block store, which can lose blocks
 evnode_uninstall: false # with remove: also remove the proxy, services and accounts from the sequencer's host
 evnode_approved_plan: "" # fingerprint of the approved plan; any other plan is refused

@@ -15,7 +15,9 @@ evnode_copies: "{{ discovery_chain.seed == 'copy' }}"
 # The tags of this run, as its first task resolved them.
 evnode_run_tags: "{{ (hostvars['localhost'].discovery_request | default({})).tags | default(ansible_run_tags) }}"
 
-evnode_sequencer_host: "{{ groups['evnode_sequencer'] | default([]) | first | default('') }}"
+# The host in evnode_sequencer, unless discovery has chosen another reference.
+evnode_sequencer_host: >-
+  {{ (discovery_reference | default({})).name | default(groups['evnode_sequencer'] | default([]) | first | default('')) }}
 evnode_is_sequencer: "{{ inventory_hostname == evnode_sequencer_host }}"
 # Whether this host still has to be provisioned and synced.
 evnode_joins: "{{ inventory_hostname in discovery_chain.joining }}"

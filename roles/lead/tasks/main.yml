@@ -6,7 +6,7 @@
     fail_msg: >-
       A leadership transfer needs a cluster in which every reachable host runs as a member, but the chain's state is
       '{{ discovery_chain.state }}'. Run
-      {{ lookup('evnode.sequencer_ha.run_value', 'commands').migrate }} first, then try again. Nothing was changed.
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').repair }} first, then try again. Nothing was changed.
     quiet: true
   run_once: true
 

@@ -22,6 +22,7 @@
   ansible.builtin.systemd_service:
     name: "{{ evnode_unit }}.service"
     state: started
+  ignore_errors: "{{ raft_bootstrap_tries_again }}"
   when: inventory_hostname in raft_bootstrap_recovery.start
 
 - name: Report which members were started

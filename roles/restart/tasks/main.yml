@@ -13,7 +13,7 @@
     fail_msg: >-
       A rolling restart needs a cluster in which every reachable host runs as a member, but the chain's state is '{{
       discovery_chain.state }}'. Restarting a member now could stop block production. Run
-      {{ lookup('evnode.sequencer_ha.run_value', 'commands').migrate }}
+      {{ lookup('evnode.sequencer_ha.run_value', 'commands').repair }}
       first, then try again. Nothing was changed.
     quiet: true
   run_once: true

@@ -21,5 +21,5 @@
   register: rollback_left
   # In a membership change, ansible_play_hosts also has the removed members.
   when: >-
-    not evnode_is_sequencer or groups['evnode_members'] | select('in', ansible_play_hosts)
+    not evnode_is_sequencer or rollback_members | select('in', ansible_play_hosts)
     | map('extract', hostvars, 'rollback_awaited') | select('failed') | length == 0

@@ -7,7 +7,7 @@
       {{ 'Rotating the JWT secret needs a cluster, because it restarts the node. For a single sequencer, see '
          ~ 'docs/operate/rotation.md#limits.' if discovery_chain.state == 'single' else
          'The cluster is incomplete (state: ' ~ discovery_chain.state ~ '). Run '
-         ~ lookup('evnode.sequencer_ha.run_value', 'commands').migrate ~ ' first.' }}
+         ~ lookup('evnode.sequencer_ha.run_value', 'commands').repair ~ ' first.' }}
       Nothing was changed.
     quiet: true
   run_once: true

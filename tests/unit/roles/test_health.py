@@ -65,13 +65,13 @@ def test_an_outage_recovery_says_first_that_the_chain_runs_and_skips_preflight(t
         name: {**variables, "discovery_self": UNREACHABLE if name == "node-3" else discovered} for name in cluster()
     }
     run_with_stubs(tmp_path, [], hosts, {"node_status_info": cluster()})
-    first, *_later = yaml.safe_load((CHECKOUT / "playbooks" / "parts" / "stages.yml").read_text(encoding="utf-8"))
+    first, *_later = yaml.safe_load((CHECKOUT / "playbooks" / "parts" / "outage.yml").read_text(encoding="utf-8"))
     del first["tasks"][1]  # it starts the members
     preflight = {"hosts": "evnode_members", "gather_facts": False, "tasks": [{"fail": {"msg": "preflight has run"}}]}
     (tmp_path / "run.yml").write_text(json.dumps([{**first, "become": False}, preflight]))
     done = playbook.run(tmp_path, "run.yml", ANSIBLE_COLLECTIONS_PATH=str(tmp_path / "collections"))
     assert done.returncode == 2, done.stdout + done.stderr
     stage, message, result, *_health = done.stdout.splitlines()
-    assert stage.endswith("Start stopped members while a host is down")
+    assert stage.endswith("Start stopped members first")
     assert message.strip().startswith("Block production has resumed. The other") and "need node-3." in message
     assert result.startswith("Block production has resumed.") and "preflight has run" not in done.stdout

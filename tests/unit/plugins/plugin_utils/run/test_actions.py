@@ -32,31 +32,34 @@ STATES = {
     "3-maint": with_maintenance(cluster(3)),
     "5-maint": with_maintenance(cluster(5)),
 }
-"""``5-1``: five members, of which one is unreachable. ``unlisted``: the inventory lacks two members."""
+"""``5-1``: five members, of which one is unreachable. ``unlisted``: the inventory lacks two members.
+In ``5-first``, the others have no records to replace the first host's.
+"""
 REFUSALS = {
     "needs a cluster": "SINGLE",
     "matches the Raft membership": "MEMBERS",
     "cluster is incomplete": "PARTIAL",
     "for a quorum": "QUORUM",
     "is in maintenance": "MAINT",
-    "settings from the host in evnode_sequencer": "FIRST",
+    "are missing or disagree": "FIRST",
     "could not be queried": "UNREAD",
 }
 # Upper case is a refusal. "down": the action runs without the member. The roles have further checks.
 TABLE = """
                   single single-1 committed cluster 3-1    5-1    5-first unlisted wiped   3-maint 5-maint
 status            runs   runs     runs      runs    runs   runs   runs    runs     runs    runs    runs
+repair            down   down     runs      runs    down   down   down    runs     down    down    down
 adopt             runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
-backup            SINGLE UNREAD   runs      runs    down   down   FIRST   runs     runs    down    down
+backup            SINGLE UNREAD   runs      runs    down   down   FIRST   runs     down    down    down
 restore           runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
-lead              SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  MEMBERS QUORUM  down
-restart           SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  MEMBERS QUORUM  down
+lead              SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  QUORUM  QUORUM  down
+restart           SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  QUORUM  QUORUM  down
 rebuild           SINGLE UNREAD   PARTIAL   runs    UNREAD UNREAD UNREAD  MEMBERS  MEMBERS runs    runs
 rotate            runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  MEMBERS  MEMBERS MAINT   MAINT
 drill             SINGLE UNREAD   runs      runs    UNREAD UNREAD UNREAD  MEMBERS  MEMBERS MAINT   MAINT
 rollback          runs   runs     runs      runs    runs   runs   runs    runs     runs    MAINT   MAINT
 remove            runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
-maintenance       SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  MEMBERS runs    runs
+maintenance       SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  QUORUM  runs    runs
 halt              SINGLE SINGLE   runs      runs    runs   runs   runs    runs     runs    runs    runs
 resume            runs   runs     runs      runs    runs   runs   runs    runs     runs    runs    runs
 lead,verify       SINGLE UNREAD   runs      runs    UNREAD UNREAD UNREAD  MEMBERS  MEMBERS runs    runs

@@ -185,8 +185,27 @@ def test_misspelt_extra_variable_stops_the_run(tmp_path: Path, given: str, found
     assert refused in shown, done.stdout
 
 
+def list_tagged_plays(name: str) -> list[dict[str, t.Any]]:
+    """Follow the imports that have no tags of their own."""
+    plays = []
+    for play in yaml.safe_load((CHECKOUT / "playbooks" / "parts" / name).read_text()):
+        imported = None if "tags" in play else play.get("ansible.builtin.import_playbook")
+        plays += list_tagged_plays(imported) if imported else [play]
+    return plays
+
+
+def test_repair_has_no_play_of_a_migration() -> None:
+    migration, repair = ({play["name"] for play in list_tagged_plays(name)} for name in ("stages.yml", "repair.yml"))
+    assert migration - repair == {
+        *("Run preflight checks", "Run preflight checks for the plan", "Show the plan"),
+        *("Install the node on the new members", "Copy the signing key to the new members"),
+        *("Check that peer IDs are unique", "Sync chain data to the new members", "Write the cluster configuration"),
+        *("Replace a lost member without downtime", "Cut over to the cluster"),
+    }
+
+
 def test_every_stage_of_the_migration_has_a_known_tag() -> None:
-    plays = yaml.safe_load((CHECKOUT / "playbooks" / "parts" / "stages.yml").read_text())
+    plays = list_tagged_plays("stages.yml")
     tags = {play["name"]: set(play["tags"]) for play in plays}
     assert set().union(*tags.values()) == _request.STAGES | {"always", "prepare"}
     assert set().union(*(own for own in tags.values() if "prepare" in own)) == _request.PREPARE | {"prepare"}

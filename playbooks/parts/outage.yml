@@ -1,0 +1,38 @@
+---
+- name: Start stopped members first
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  ignore_unreachable: true # this play handles unreachable hosts
+  tags: [cutover]
+  vars:
+    stage_hides_tag: true # nothing is cut over here
+  tasks:
+    - name: "Skip: no member has to start before the others"
+      ansible.builtin.meta: end_play
+      when: not discovery_chain.outage or ansible_check_mode
+    - name: Start members under a run lock of their own # the rest of the run may be refused
+      when:
+        - not discovery_self.unreachable | default(false)
+        - inventory_hostname not in discovery_chain.down | intersect(discovery_chain.unread | list)
+      block:
+        - name: Start the members that cannot double-sign
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.raft_bootstrap
+            tasks_from: outage.yml
+          vars:
+            raft_bootstrap_tries_again: "{{ 'repair' in evnode_run_tags or discovery_chain.unread | length == 0 }}"
+      always:
+        - name: Release the run lock
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.lock
+            tasks_from: release.yml
+            rolespec_validate: false
+    - name: Report the recovery and skip the other stages
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.raft_bootstrap
+        tasks_from: outage_end.yml
+      when:
+        - discovery_chain.unread | length > 0 and discovery_chain.down | length == 0
+        - (raft_bootstrap_recovery | default({})).start | default([]) | length > 0

@@ -1,0 +1,76 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Find the member that has the role of the sequencer host, if the inventory's cannot have it or is out of date."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ...module_utils._node.quorum import quorum
+from ...module_utils._types.mode import Mode
+from .members import Host
+from .run import cluster_suffix
+
+_ALONE = (Mode.SINGLE, Mode.UNMANAGED)
+
+
+def find_recorded_sequencer(hosts: Mapping[str, Host], ids: Mapping[str, str], expected: str) -> str | None:
+    """Return the host to which the newest cluster was rolled back, unless that is ``expected`` or has been wiped since.
+
+    ``ids``: the node id of each host, without the suffix of the cluster.
+    """
+    newest = max((host.cluster for host in hosts.values()), default=0)
+    targets = {host.rolled_back_to for host in hosts.values() if host.cluster == newest}
+    names = [name for name in hosts if f"{ids[name]}{cluster_suffix(newest)}" in targets]
+    if len(names) != 1 or expected in names or hosts[names[0]].mode not in (None, *_ALONE):
+        return None
+    own, recorded = hosts.get(expected, Host()), hosts[names[0]]
+    # The operator may have restored or moved the single sequencer since. A snapshot of the old one knows less.
+    if own.mode in _ALONE and not (recorded.is_running and recorded.cluster > own.cluster):
+        return None
+    return names[0]
+
+
+def needs_stand_in(host: Host, *, is_wiped: bool) -> bool:
+    """Return whether the sequencer host is unreadable, blank, or a replacement that has not joined yet.
+
+    A host with any other state stays the reference, so that a restored snapshot is detected.
+    """
+    return host.mode in (None, Mode.ABSENT) or (host.mode == Mode.FOLLOWER and (is_wiped or not host.cluster))
+
+
+def list_stand_ins(hosts: Mapping[str, Host], records: Mapping[str, str], absent: str) -> list[str]:
+    """Return the members that can supply settings and keys in place of ``absent``, those with a running node first.
+
+    There are none if the hosts disagree about the cluster. ``records``: each host's original configuration.
+    """
+    others = {name: host for name, host in hosts.items() if name != absent}
+    newest = max((host.cluster for host in others.values()), default=0)
+    current = {name: host for name, host in others.items() if host.cluster == newest}
+    members = {name: host for name, host in current.items() if host.mode == Mode.RAFT and host.membership}
+    if not members or any(host.mode in _ALONE or host.rolled_back_to for host in current.values()):
+        return []
+    first = next(iter(members.values()))
+    if any(dict(host.membership) != dict(first.membership) for host in members.values()):
+        return []
+    # A full node is being rebuilt, or has left in a rollback. That cannot have been committed beside a quorum.
+    if any(host.mode == Mode.FOLLOWER for host in current.values()) and len(members) < quorum(len(first.membership)):
+        return []
+    names = [name for name in members if name in records]
+    if len({records[name] for name in names}) != 1:
+        return []
+    return sorted(names, key=lambda name: not members[name].is_running)
+
+
+def describe_inventory_edit(listed: str, sequencer: str, lost: Sequence[str] = ()) -> str | None:
+    """Return what the inventory lacks after a rollback, as a clause. ``listed``: the host in evnode_sequencer."""
+    edits = []
+    if sequencer != listed:
+        edits.append(f"move {sequencer} to evnode_sequencer")
+        if listed not in lost:
+            edits.append(f"move {listed} to evnode_joiners")
+    if lost:
+        edits.append(f"remove {', '.join(lost)}")
+    return ", and ".join(edits) or None
