@@ -5,6 +5,8 @@
 
 It stays through the migration, an isolated leader, a killed execution client, and a rollback with an execution client
 that is ahead. The cases compare the order of events, never their durations.
+
+The migration, a repair and the rollback run as AWX jobs, which saves CI a cluster for those.
 """
 
 from __future__ import annotations
@@ -12,16 +14,18 @@ from __future__ import annotations
 import time
 from collections.abc import Callable
 from itertools import pairwise
+from pathlib import Path
 
 import pytest
 import requests
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import HEALTH_PATH
-from lab import execution, machine, network
+from lab import execution, fleet, machine, network
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import abandoned_block, evm, front_ends, history, power
+from lab.testkit.awx import Awx
 from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
 from lab.testkit.wallet import FILTER, SUBSCRIPTION, Audit, Transaction, Wallet
@@ -68,18 +72,38 @@ def first(lab: Settings) -> Host:
     return lab.hosts[0]
 
 
-def test_migration(lab: Settings, controller: Controller, first: Host, note: Callable[[str], None]) -> None:
+@pytest.fixture(scope="module")
+def awx(lab: Settings, directory: Path) -> Awx:
+    return Awx(lab, directory / "awx", SETTINGS)
+
+
+def test_migration(lab: Settings, awx: Awx, first: Host, note: Callable[[str], None]) -> None:
+    plan = awx.plan()
+    assert plan.code == 0 and awx.artifacts["evnode_approved_plan"], plan.tail()
     with Wallet(lab, first) as wallet:
         wallet.wait_for_delivery()
-        outcome = controller.run("migrate")
-        assert outcome.code == 0, outcome.errors()
+        outcome = awx.approve()
+        assert outcome.code == 0, outcome.tail()
         audit = wallet.finish(first)
-    note(f"migration: {audit}")
+    note(f"migration: {audit}; plan job: {plan.seconds:.0f} s")
+    assert 'the template "evnode: back to the single sequencer"' in plan.text, plan.tail()
+    assert "ansible-playbook" not in plan.text + outcome.text
     receipt = history.receipt(lab, first)
     assert history.cluster_problems(lab, receipt["n"], receipt["hash"]) == []
     assert list_unexplained_losses(audit) == []
     # Open connections are reset when the proxy is enabled, but the filter does not depend on one.
     assert FILTER not in {each.stream for each in audit.interruptions}
+
+
+def test_a_setting_that_was_changed_after_the_approval_is_refused(
+    lab: Settings, awx: Awx, note: Callable[[str], None]
+) -> None:
+    with awx.edited_inventory(evnode_environment={"GOMEMLIMIT": "2GiB"}):
+        refused = awx.approve()
+    assert refused.code != 0 and "differs from the approved one" in refused.text, refused.tail()
+    search = ["grep", "--recursive", "--files-with-matches", "GOMEMLIMIT", "/etc/evnode-ha"]
+    assert [machine.execute(host, search, check=False).stdout for host in lab.hosts] == [""] * HOSTS
+    note(f"refused job: {refused.seconds:.0f} s")
 
 
 def test_an_isolated_leader_takes_no_transactions(
@@ -144,8 +168,23 @@ def test_the_leaders_execution_client_is_killed(
     evm.common_block_hash(lab, evm.wait_for_equal_heads(lab))
 
 
+def test_an_operator_restores_the_chain_while_the_first_host_is_down(
+    lab: Settings, awx: Awx, first: Host, note: Callable[[str], None]
+) -> None:
+    survivors = lab.hosts[1:]
+    machine.execute(survivors[0], ["systemctl", "stop", lab.layout.unit])
+    machine.power_cut(first)
+    repaired = awx.launch("evnode: repair")
+    assert repaired.code == 0 and awx.artifacts["evnode_health"] == "degraded", repaired.tail()
+    power.wait_for_leader(lab, survivors)
+    fleet.power_on(lab, [first])
+    power.wait_for_leader(lab)
+    assert Ledger(lab).find_second_blocks() == []
+    note(f"repair job: {repaired.seconds:.0f} s")
+
+
 def test_rollback_with_an_execution_client_that_is_ahead(
-    lab: Settings, controller: Controller, first: Host, note: Callable[[str], None]
+    lab: Settings, awx: Awx, first: Host, note: Callable[[str], None]
 ) -> None:
     """geth replaces the block itself. The scenario reth has the cases that need an unwind."""
     wait_for_peers(lab)
@@ -155,7 +194,9 @@ def test_rollback_with_an_execution_client_that_is_ahead(
     with Wallet(lab, first) as wallet:
         height = wallet.wait_for_delivery()
         with abandoned_block.at_handover(lab, first, transaction) as abandoned:
-            controller.run_tags("rollback")
+            # The job gets the fingerprint of the migration, which no longer matches any plan.
+            outcome = awx.launch_as_next_node("evnode: back to the single sequencer")
+            assert outcome.code == 0, outcome.tail()
         audit = wallet.finish(first, height)
     note(f"rollback, with abandoned blocks at {[each for each, _hash in abandoned]}: {audit}")
     assert history.receipt(lab, first)["n"] + 1 in abandoned_block.list_replaced(first, abandoned)
