@@ -171,7 +171,7 @@ def test_the_repair_template_applies_no_changed_setting(workflow: Awx, migration
     with workflow.edited_inventory(evnode_environment={"GOMEMLIMIT": "2GiB"}):
         refused = workflow.launch("evnode: repair")
     assert refused.code != 0 and "differs from the approved one" in refused.text, refused.tail()
-    assert "No setting was changed" in refused.text
+    assert 'run the workflow "evnode: plan, approve, migrate"' in refused.text, refused.tail()
 
 
 def test_the_workflow_replaces_a_wiped_host(lab: Settings, workflow: Awx, migration: int) -> None:
