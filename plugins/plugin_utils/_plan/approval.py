@@ -165,8 +165,11 @@ def _require_approval(run: Run) -> None:
     )
     if is_job():
         remedy = f"To review and approve the new plan, run {typed_command()}"
+    difference = f" in: {', '.join(mismatch.parts)}"
+    if chain["state"] in CLUSTER_STATES and "chain" in mismatch.parts:
+        difference = ", which was not made for this cluster"
     raise HaError(
-        f"The plan differs from the approved one in: {', '.join(mismatch.parts)}.{summary} {outcome}. {remedy}. "
+        f"The plan differs from the approved one{difference}.{summary} {outcome}. {remedy}. "
         f"Approved: {approved}, current: {current}"
     )
 
