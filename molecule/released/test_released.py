@@ -179,12 +179,12 @@ def _losing_no_transaction(lab: Settings) -> Iterator[None]:
     machine.execute(follower, ["systemctl", "is-active", f"evnode-proxy-{lab.layout.unit}.socket"])
 
 
-def run_without_tags(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
-    """Run without tags. Only a member whose generated settings are outdated may be restarted."""
+def repair(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
+    """Run the upgrade step of the manual. Only a member whose generated settings are outdated may be restarted."""
     settings = {host.name: effective_settings(lab, host) for host in lab.hosts}
     pids, term = node_pids(lab), raft_access.read_term(lab)
     with _losing_no_transaction(lab) if cluster.release in WITH_PROXY else contextlib.nullcontext():
-        outcome = cluster.today.run("no-tags")
+        outcome = cluster.today.run("repair", "--tags", "repair")
     assert outcome.code == 0, outcome.errors()
     assert "Configuration changes" not in outcome.text and "Drift" not in outcome.text, outcome.tail()
     changed = {host.name: changed_keys(settings[host.name], effective_settings(lab, host)) for host in lab.hosts}
@@ -220,7 +220,7 @@ def test_commands_of_today_run_the_cluster(
     lab: Settings, cluster: Cluster, directory: Path, note: Callable[[str], None]
 ) -> None:
     # The first command upgrades the members to the current collection.
-    for command in (run_without_tags, restart) if cluster.release in RESTARTED else (run_without_tags,):
+    for command in (repair, restart) if cluster.release in RESTARTED else (repair,):
         before = history.height(lab, lab.hosts[0]) or 1
         outcome = command(lab, cluster, directory)
         assert outcome.code == 0, outcome.errors()
