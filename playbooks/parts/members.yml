@@ -91,7 +91,7 @@
       ansible.builtin.meta: end_play
       when: >-
         plan_inspection.is_up_to_date | default(false)
-        or groups['evnode_members'] | difference(ansible_play_hosts + discovery_chain.down) | length > 0
+        or groups['evnode_members'] | reject('in', ansible_play_hosts + discovery_chain.down) | list | length > 0
         or not (lookup('evnode.sequencer_ha.run_value', 'client_parts')
                 or lookup('evnode.sequencer_ha.run_value', 'watch_port'))
     - name: "Skip: a repair works without this member"

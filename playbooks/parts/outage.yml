@@ -15,7 +15,7 @@
     - name: Start members under a run lock of their own # the rest of the run may be refused
       when:
         - not discovery_self.unreachable | default(false)
-        - inventory_hostname not in discovery_chain.down | intersect(discovery_chain.unread | list)
+        - inventory_hostname not in discovery_chain.down or inventory_hostname not in discovery_chain.unread
       block:
         - name: Start the members that cannot double-sign
           ansible.builtin.include_role:

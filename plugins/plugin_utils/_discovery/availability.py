@@ -64,7 +64,9 @@ def tolerated_members(
             f"changed. Bring back {', '.join(unread)} and run the same command again. {REPLACE_HINT}"
         )
     if run.sequencer in unread:
-        raise HaError(f"Some members could not be queried: {reasons}. {describe_missing_reference(run)}")
+        raise HaError(
+            f"Some members could not be queried: {reasons}. Nothing was changed. {describe_missing_reference(run)}"
+        )
     return list(unread)
 
 
@@ -72,8 +74,7 @@ def describe_missing_reference(run: Run) -> str:
     return (
         f"This run needs the settings of {run.sequencer}, the host in evnode_sequencer, and the other members' records "
         f"of them are missing or disagree. If {typed_command('status')} shows a cluster, move "
-        f"{run.sequencer} to evnode_joiners and a running member to evnode_sequencer, and run the same command again. "
-        "Nothing was changed."
+        f"{run.sequencer} to evnode_joiners and a running member to evnode_sequencer, and run the same command again."
     )
 
 

@@ -390,7 +390,7 @@ def _refuse_wiped_sequencer(run: Run, stages: AbstractSet[str], hosts: Mapping[s
     if run.chain or stages & ACTIONS.keys() or not name or run.settings.get("evnode_wiped") != name:
         return
     if hosts[name].mode in (Mode.ABSENT, Mode.FOLLOWER):
-        raise HaError(f"Cannot replace {name}. {_availability.describe_missing_reference(run)}")
+        raise HaError(f"Cannot replace {name}. Nothing was changed. {_availability.describe_missing_reference(run)}")
     if hosts[name].mode in (Mode.SINGLE, Mode.UNMANAGED):
         raise HaError(
             f"evnode_wiped is {name}, but that host has the unit of a single sequencer. Wipe the host first, or "

@@ -7,12 +7,16 @@
 from __future__ import annotations
 
 import typing as t
+from collections.abc import Iterator
 
 from ...module_utils._system.errors import HaError
 from .._discovery.availability import describe_missing_reference
 from .._findings.typed_command import typed_command
-from .._health.in_sync import REPLACE_HINT
+from .._plan.cluster_changes import find_changed_settings
+from .._run.member_states import MemberState, classify_members
 from .._run.run import Run
+
+_FOR_ALL_MEMBERS = ("evnode_watch_port", "evnode_client_proxy", "evnode_proxy_ports")
 
 
 class RepairScope(t.TypedDict):
@@ -21,37 +25,67 @@ class RepairScope(t.TypedDict):
 
 def check_repair(run: Run) -> RepairScope:
     """Return ``lines`` about what this run leaves out. Raises HaError. Stopped members have been started before."""
+    _refuse_unknown_state(run)
+    _refuse_other_members(run)
+    _refuse_partial_change(run)
+    return {"lines": list(_describe_single(run) if run.chain["state"] == "single" else _describe_absent(run))}
+
+
+def _refuse_unknown_state(run: Run) -> None:
     chain, name = run.chain, run.sequencer
     if outdated := chain["outdated"]:
         raise HaError(f"{outdated['finding']} {outdated['remedy']}")
-    if chain["state"] == "unknown":
-        if run.reference["kind"] == "inventory" and any(profile["membership"] for profile in run.profiles.values()):
-            raise HaError(describe_missing_reference(run))
-        reason = chain["unread"].get(name, "it has no sequencer").rstrip(".")
+    if chain["state"] != "unknown":
+        return
+    if run.reference["kind"] == "inventory" and any(profile["membership"] for profile in run.profiles.values()):
+        raise HaError(describe_missing_reference(run))
+    reason = chain["unread"].get(name, "runs none").rstrip(".")
+    raise HaError(
+        f"Found neither a cluster nor a single sequencer: {name} {reason}. Nothing was changed. "
+        f"For the state of the other hosts, run {typed_command('status')}"
+    )
+
+
+def _refuse_other_members(run: Run) -> None:
+    differences, missing = run.chain["membership_differences"], run.chain["missing"]
+    if not differences:
+        return
+    remedy = f"To change the members to those of the inventory, run {typed_command()}"
+    if missing:
+        remedy = f"Put {', '.join(missing)} back into the inventory, even if the host is down. {remedy}"
+    raise HaError(
+        "repair only starts stopped members while the inventory differs from the Raft membership. "
+        f"{' '.join(differences)} {remedy}"
+    )
+
+
+def _refuse_partial_change(run: Run) -> None:
+    """The proxies would not find a member that returns with the old ports and becomes the leader."""
+    if run.chain["state"] == "single" or not run.chain["down"]:
+        return
+    changes = [change for change in find_changed_settings(run) if change.partition(":")[0] in _FOR_ALL_MEMBERS]
+    if changes:
         raise HaError(
-            f"There is no cluster, and {name} is not known to run the single sequencer: {reason}. Nothing was changed. "
-            f"For the state of the other hosts, run {typed_command('status')}"
+            f"The inventory sets {' and '.join(changes)}, which all members must get together, so repair has only "
+            f"started stopped members. Bring {', '.join(run.chain['down'])} back, or revert that, and run again."
         )
-    if chain["state"] == "single":
-        return {
-            "lines": [
-                f"{name} is a single sequencer, so this run only updates the proxy and the services that are "
-                "installed. It starts no node and no migration."
-            ]
-        }
-    if chain["membership_differences"]:
-        remedy = f"To change the members to those of the inventory, run {typed_command()}"
-        if chain["missing"]:
-            remedy = f"Put {', '.join(chain['missing'])} back into the inventory. {REPLACE_HINT}. {remedy}"
-        raise HaError(
-            f"repair only starts stopped members while the inventory differs from the Raft membership. "
-            f"{' '.join(chain['membership_differences'])} {remedy}"
+
+
+def _describe_single(run: Run) -> Iterator[str]:
+    yield (
+        f"{run.sequencer} is a single sequencer, so this run only updates the proxy and the services that are "
+        "installed. It starts no node and no migration."
+    )
+    if run.reference["kind"] == "inventory":
+        yield f"If you want a cluster, run {typed_command()}"
+
+
+def _describe_absent(run: Run) -> Iterator[str]:
+    if down := run.chain["down"]:
+        yield (
+            f"NOTE: Without {', '.join(down)}, this run restarts no running node, and leaves the nodes' settings and "
+            "the Raft firewall as they are. Run it again once every member is back."
         )
-    if not chain["down"]:
-        return {"lines": []}
-    return {
-        "lines": [
-            f"NOTE: Without {', '.join(chain['down'])}, this run restarts no running node, and leaves the nodes' "
-            "settings and the Raft firewall as they are. Run it again once every member is back."
-        ]
-    }
+    for name, condition in classify_members(run, down).items():
+        if condition.state is MemberState.NO_NODE:
+            yield f"If the old host of {name} is wiped or destroyed, replace it: {typed_command(evnode_wiped=name)}"

@@ -38,10 +38,11 @@ def refuse_missing_target(run: Run) -> None:
         or (name in profiles and profiles[name]["mode"] != Mode.ABSENT)
     ):
         return
-    reason = run.chain["unread"].get(name, "its host has no node").rstrip(".")
+    reason = run.chain["unread"].get(name, "has no node").rstrip(".")
     raise HaError(
-        f"Cannot roll back to {name}: {reason}. Nothing was changed. Bring it back. If it is permanently lost, choose "
-        f"one of {', '.join(members)} as MEMBER, and run {rollback_command(run, target='MEMBER', lost=[name])}"
+        f"Cannot roll back, because the target is down: {name} {reason}. Nothing was changed. Bring it back. If it is "
+        f"permanently lost, choose one of {', '.join(members)} as MEMBER, and run "
+        f"{rollback_command(run, target='MEMBER', lost=[name])}"
     )
 
 

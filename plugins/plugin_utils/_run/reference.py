@@ -50,9 +50,12 @@ def list_stand_ins(hosts: Mapping[str, Host], records: Mapping[str, str], absent
     newest = max((host.cluster for host in others.values()), default=0)
     current = {name: host for name, host in others.items() if host.cluster == newest}
     members = {name: host for name, host in current.items() if host.mode == Mode.RAFT and host.membership}
-    if not members or any(host.mode in _ALONE or host.rolled_back_to for host in current.values()):
+    if not members:
         return []
     first = next(iter(members.values()))
+    # A member that has missed a cutover still has the receipt of the rollback before it.
+    if any(host.mode in _ALONE or host.rolled_back_to in first.membership for host in current.values()):
+        return []
     if any(dict(host.membership) != dict(first.membership) for host in members.values()):
         return []
     # A full node is being rebuilt, or has left in a rollback. That cannot have been committed beside a quorum.

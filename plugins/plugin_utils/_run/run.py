@@ -167,7 +167,7 @@ class Run:
     def profiles(self) -> dict[str, Profile]:
         """The profile of each member that discovery has read. ``chain["unread"]`` has the others."""
         profiles = self.results.parts(Result.DISCOVERY_SELF, "sequencer")
-        blank = [name for name in self.chain.get("down") or () if name in self.chain["unread"]]
+        blank = set(self.chain.get("down") or ()) & set(self.chain.get("unread") or ())
         return {name: profile for name, profile in profiles.items() if profile and name not in blank}
 
     @functools.cached_property

@@ -1,4 +1,9 @@
 ---
+- name: Read the client path of the cluster
+  ansible.builtin.include_tasks:
+    file: client_path.yml
+  when: discovery_chain.down | length > 0 and discovery_chain.state not in ['single', 'unknown'] and evnode_client_parts | length > 0
+
 - name: Check that a repair can match the inventory
   evnode.sequencer_ha.decide:
     about: check_repair

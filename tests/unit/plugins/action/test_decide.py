@@ -397,7 +397,7 @@ def test_drill_reports_the_election_delay_and_how_to_shorten_it() -> None:
     cause = "for an unresponsive leader before they started an election."
     assert drill_decision()["lines"][-1] == f"Followers waited 0.35 to 0.7 s {cause}"
     assert drill_decision(heartbeat_ms=2000)["lines"][-1] == (
-        f"Followers waited 2 to 4 s {cause} To shorten this to 0.7 to 1.4 s, run {typed_command()}"
+        f"Followers waited 2 to 4 s {cause} To shorten this to 0.7 to 1.4 s, run {typed_command('repair')}"
     )
 
 

@@ -88,7 +88,7 @@ def test_a_run_without_tags_reports_the_diff_the_restarts_and_the_pending_leader
         "  m1, m2, m3: da.auth_token: <hidden> -> <hidden>",
         "  m1, m2, m3: log.level: info -> debug",
         "  m1, m2, m3: variable API_URL: (not set) -> <hidden>",
-        "This takes a restart of m1, m2, m3. The migrate playbook restarts only followers, without downtime. To "
+        "This takes a restart of m1, m2, m3. repair and migrate restart only followers, without downtime. To "
         "restart the leader too, run: " + typed_command("restart"),
         "Restarted:",
         "  m2, m3: da.auth_token, log.level, variable API_URL changed",

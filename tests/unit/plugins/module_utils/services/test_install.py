@@ -132,3 +132,12 @@ def test_only_the_upgrade_of_a_running_service_needs_a_restart(host: FakeHost) -
     assert not member_services.needs_restart(host.member, run=host)
     downgrade(host, "guard")
     assert member_services.needs_restart(host.member, run=host)
+
+
+def test_an_update_installs_no_further_service(host):
+    assert member_services.update(host.member, check=False, run=host) == []
+    host.install()
+    host.path("guard").unlink()
+    host.path("watch").write_text("outdated")
+    assert member_services.update(host.member, check=False, run=host) == [f"write {host.path('watch')}"]
+    assert not host.path("guard").exists()

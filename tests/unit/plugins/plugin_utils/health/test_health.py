@@ -239,7 +239,7 @@ def test_the_table_shows_version_block_age_and_pending_restarts() -> None:
 def test_an_outage_lists_its_causes_and_the_command_that_ends_it() -> None:
     result = closing({"node-1": waiting("node-1"), "node-2": stopped("node-2"), "node-3": UNREACHABLE})
     assert findings(result) == [("no-quorum", None), ("member-stopped", "node-2"), ("unreachable", "node-3")]
-    assert result["lines"][1].endswith(f"run {typed_command()}")
+    assert result["lines"][1].endswith(f"run {typed_command('repair')}")
     reasons = "Reasons: no-quorum, member-stopped (node-2), unreachable (node-3)."
     assert result["failure"] == result["lines"][-1] == f"Health: down. Block production has stopped. {reasons}"
     assert "--tags status" not in " ".join(result["lines"])

@@ -24,12 +24,14 @@ from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, UNREACHAB
     [
         (3, "node-3", "restart-pending", "restart", True),
         (5, "node-3", "restart-pending", "restart", False),
-        (5, "node-1", "restart-pending", "restart", True),
-        (5, "node-3", "client-proxy", "clients", True),
+        (5, "node-1", "restart-pending", "restart", False),
+        (5, "node-3", "client-proxy", "repair", False),
         (5, "node-3", "cannot-start", "rebuild", True),
-        (3, "node-3", "guard", "migrate", True),
-        (3, "node-3", "member-stopped", "migrate", False),
-        (3, "node-3", "no-quorum", "migrate", False),
+        (3, "node-3", "guard", "repair", False),
+        (3, "node-3", "raft-firewall", "repair", True),
+        (3, "node-3", "old-member", "migrate", True),
+        (3, "node-3", "member-stopped", "repair", False),
+        (3, "node-3", "no-quorum", "repair", False),
         (3, "node-3", "maintenance", "resume", False),
         (3, "node-3", "protections-unknown", "status", False),
         (3, "node-3", "port-closed", None, False),
@@ -40,12 +42,12 @@ def test_commands_that_need_the_host(size: int, down: str, reason: str, command:
     hosts = Hosts({}, {}, {down: UnreadableHost("No route", is_unreachable=True)}, "node-1", names)
     finding = Finding(reason, DOWN if reason == "no-quorum" else DEGRADED, "node-2", "", "Run it", command=command)
     run: t.Any = mock.Mock(**{"tags.selected": {"status"}})
-    note = f" (that command is refused until you bring back {down})" if waits else ""
+    note = f" (that has to wait until you bring back {down})" if waits else ""
     assert adapt_remedy(run, hosts, finding).remedy == f"Run it{note}"
 
 
 def test_the_health_has_the_note_only_while_the_host_is_unreachable() -> None:
-    problem = {**NO_NFT, "remedy": f"run {playbook_command('migrate')}", "command": "migrate"}
+    problem = {**NO_NFT, "remedy": f"run {playbook_command('repair')}", "command": "repair"}
     results = {**cluster(), "node-2": member("node-2", missing_protections=[problem])}
-    assert "is refused" not in " ".join(closing(results)["lines"])
-    assert "is refused until you bring back node-3" in " ".join(closing({**results, "node-3": UNREACHABLE})["lines"])
+    assert "has to wait" not in " ".join(closing(results)["lines"])
+    assert "has to wait until you bring back node-3" in " ".join(closing({**results, "node-3": UNREACHABLE})["lines"])

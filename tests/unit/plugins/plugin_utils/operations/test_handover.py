@@ -94,7 +94,7 @@ def test_rollback_trust_must_be_the_future_sequencer():
     live = {"node-1": running(), "node-2": GONE}
     assert rollback_error(live, FREEZE, "node-1", "node-1") == ""
     refused = rollback_error(live, FREEZE, "node-1", "node-2")
-    assert "is node-2, but the host in the group evnode_sequencer is node-1" in refused
+    assert "is node-2, but a membership change rolls back to node-1" in refused
 
 
 def test_members_missing_from_the_inventory_must_not_be_a_quorum():
@@ -102,7 +102,16 @@ def test_members_missing_from_the_inventory_must_not_be_a_quorum():
     assert rollback_error(live, FREEZE, "node-1", left_out=["node-4", "node-5"]) == ""
     del live["node-3"]
     refused = rollback_error(live, FREEZE, "node-1", left_out=["node-3", "node-4", "node-5"])
-    assert "node-3, node-4, node-5 are missing from the inventory. They are a quorum of the cluster's 5" in refused
+    assert "node-3, node-4, node-5 are lost, or missing from the inventory. They are a quorum" in refused
+
+
+@pytest.mark.parametrize(
+    ("lost", "advice"), [([], "add node-2 to evnode_rollback_lost"), (["node-5", "node-6"], "trust")]
+)
+def test_a_forced_rollback_is_suggested_only_if_a_quorum_is_gone(lost, advice):
+    live = {"node-1": running(), "node-2": GONE, "node-3": running()}
+    refused = rollback_error(live, FREEZE, "node-1", left_out=lost)
+    assert advice in refused and ("evnode_rollback_trust" in refused) == bool(lost)
 
 
 def test_highest_block_is_the_maximum_reported():

@@ -73,8 +73,8 @@ def test_verify_excuses_only_members_that_the_restart_worked_without(down: list[
     assert [check["member"] for check in verdicts if check["id"] == "member-silent"] == silent
 
 
-def test_an_unreachable_sequencer_host_has_to_be_swapped_in_the_inventory() -> None:
-    assert "Move node-1 to evnode_joiners" in chain(cluster(5, "node-1"), "lead")["msg"]
+def test_without_records_an_unreachable_sequencer_host_has_to_be_swapped() -> None:
+    assert "move node-1 to evnode_joiners" in chain(cluster(5, "node-1"), "lead")["msg"]
 
 
 @pytest.mark.parametrize("tag", ["drill", "rebuild", "finalize"])

@@ -10,12 +10,17 @@ import typing as t
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.config import OnDisk
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original
 from tests.unit.plugins.action.test_decide import members, run_decision
 from tests.unit.plugins.plugin_utils.operations.test_restart import UNREACHABLE, cluster
+from tests.unit.plugins.plugin_utils.plan.test_approval import member
+from tests.unit.plugins.typed_facts import complete
 
 BLANK = {"mode": "absent", "cluster": 0, "membership": {}, "active_state": "inactive", "raft_timings": {}}
 LEFT = {"mode": "follower", "membership": {}, "rolled_back_to": "node-3"}
 ROLLED_BACK = {"node_2": LEFT, "node_3": {**LEFT, "mode": "single"}, "node_4": LEFT, "node_5": LEFT}
+RECORD = Original("node-1", "10.0.0.1", b"", ["start"], [], {}).to_json()
 STOPPED = {"active_state": "inactive"}
 
 
@@ -25,8 +30,9 @@ def hosts_with(size: int = 5, **changes: t.Any) -> dict[str, t.Any]:
     for name, variables in cluster(size).items():
         own = changes.get(name.replace("-", "_"), {})
         profile = {**variables["discovery_self"]["sequencer"], "enabled": True, **(own or {})}
-        config = {"mode": profile["mode"], "cluster": profile["cluster"], "original": profile.pop("record", "text")}
-        hosts[name] = UNREACHABLE if own is None else {"discovery_self": {"sequencer": profile, "config": config}}
+        config = {"mode": profile["mode"], "cluster": profile["cluster"], "original": profile.pop("record", RECORD)}
+        reading = {"sequencer": profile, "config": complete(OnDisk, config)}
+        hosts[name] = UNREACHABLE if own is None else {"discovery_self": reading}
     return hosts
 
 
@@ -62,6 +68,11 @@ def test_the_first_host_is_down_like_any_other(tag: str, first: t.Any) -> None:
         assert [member["name"] for member in run.chain["cluster"]["members"] if member["sequencer"]] == [reference]
 
 
+def test_the_receipt_of_an_earlier_cluster_is_no_disagreement() -> None:
+    run = Discovery("backup", hosts_with(node_1=None, node_3={"rolled_back_to": "node-1-7"}))
+    assert (run.error, run.reference["name"]) == ("", "node-2")
+
+
 def test_a_stand_in_has_a_running_node_and_a_record() -> None:
     run = Discovery("backup", hosts_with(node_1=None, node_2=STOPPED, node_3={"record": None}))
     assert run.reference["name"] == "node-4" and "records of node-4" in run.reference["notice"]
@@ -71,7 +82,7 @@ def test_a_stand_in_has_a_running_node_and_a_record() -> None:
     "others",
     [
         {f"node_{number}": {"record": None} for number in range(2, 6)},
-        {"node_3": {"record": "another text"}},
+        {"node_3": {"record": RECORD.replace("node-1", "node-2")}},
         {"node_3": {"membership": {"node-3": "10.0.0.3:5001"}}},
         {"node_3": {"mode": "single", "membership": {}}},
         {"node_3": {**LEFT, "rolled_back_to": "node-1"}},
@@ -87,6 +98,17 @@ def test_records_that_are_missing_or_disagree_are_refused(others: dict[str, t.An
 def test_the_first_host_is_replaced_from_a_stand_in(first: dict[str, t.Any]) -> None:
     run = Discovery("all", hosts_with(node_1=first), evnode_wiped="node-1")
     assert (run.reference["name"], run.chain["state"], run.chain["joining"]) == ("node-2", "replace", ["node-1"])
+
+
+@pytest.mark.parametrize(
+    ("first", "error"),
+    [
+        (BLANK, "are missing or disagree"),
+        ({"mode": "unmanaged", "membership": {}}, "has the unit of a single sequencer"),
+    ],
+)
+def test_the_first_host_is_not_replaced_from_itself(first: dict[str, t.Any], error: str) -> None:
+    assert error in Discovery("all", hosts_with(node_1=first, node_2={"record": "other"}), evnode_wiped="node-1").error
 
 
 def test_a_stand_in_coordinates_no_handover() -> None:
@@ -168,7 +190,7 @@ def test_the_records_name_the_new_sequencer_whatever_the_old_host_does(first: t.
 def test_the_old_cluster_is_not_started_while_the_new_sequencer_is_unreachable() -> None:
     run = Discovery("repair", hosts_with(node_1=STOPPED, node_2=STOPPED, node_3=None, node_4=STOPPED, node_5=LEFT))
     assert (run.reference["name"], run.chain["outage"], run.chain["starting"]) == ("node-3", False, [])
-    assert "node-3 is not known to run the single sequencer" in run.decide("check_repair")["msg"]
+    assert "nor a single sequencer: node-3 was unreachable" in run.decide("check_repair")["msg"]
 
 
 def test_a_sequencer_that_was_restored_since_the_rollback_is_the_inventorys() -> None:
@@ -196,6 +218,19 @@ def test_repair_starts_members_but_changes_no_membership() -> None:
     run = Discovery("repair", hosts)
     assert (run.chain["outage"], run.chain["old"], run.chain["joining"]) == (True, None, [])
     assert "To change the members to those of the inventory, run ansible-playbook" in run.decide("check_repair")["msg"]
+
+
+def test_repair_names_the_replacement_of_a_blank_host() -> None:
+    lines = Discovery("repair", hosts_with(node_1=BLANK, node_4=None)).decide("check_repair")["lines"]
+    assert [line.partition(" -e ")[2] for line in lines] == ["", "evnode_wiped=node-1"]
+
+
+@pytest.mark.parametrize(("first", "is_refused"), [(None, True), ({}, False)])
+def test_repair_changes_the_watch_port_only_with_all_members(first: t.Any, is_refused: bool) -> None:
+    profile = cluster(5)["node-1"]["discovery_self"]["sequencer"]
+    hosts = {name: member(installed={"watch_port": 9310}, **profile) for name in cluster(5)}
+    run = Discovery("repair", {**hosts, **({"node-4": UNREACHABLE} if first is None else {})}, evnode_watch_port=9400)
+    assert ("evnode_watch_port: 9400, which all members" in run.decide("check_repair").get("msg", "")) == is_refused
 
 
 def test_repair_touches_no_running_node_while_a_host_is_down() -> None:

@@ -154,9 +154,9 @@ def test_setting_that_names_no_member_fails_immediately(setting: str) -> None:
     assert requested("status", **{setting: "node-4"}) == {"status"}
 
 
-def test_the_new_machine_needs_another_member_to_copy() -> None:
-    with pytest.raises(HaError, match="node-1 is marked as lost by evnode_wiped"):
-        requested(evnode_wiped="node-1")
+def test_repair_takes_no_stage() -> None:
+    with pytest.raises(HaError, match="The tags repair and cutover cannot be combined"):
+        requested("repair", "cutover")
 
 
 def test_one_time_setting_in_the_inventory_is_reported() -> None:
@@ -232,7 +232,7 @@ def test_playbook_requests_the_same_as_its_tag(name: str) -> None:
         **first["vars"],
     }
     tags = ["plan", "preflight"] if name == "plan" else [name]
-    assert _request.request(Run(variables))["tags"] == tags
+    assert _request.request(Run(variables))["tags"] == (["all", name] if name == "repair" else tags)
     assert [play["ansible.builtin.import_playbook"] for play in others] == [
         f"parts/{tag}.yml" for tag in [*sorted(tags)[::-1], *([] if name == "status" else ["health"])]
     ]
