@@ -95,9 +95,10 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
 def _starts_members_first(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], chain: ChainFacts) -> bool:
     """Return whether stopped members have to start before a check can refuse the rest of the run."""
     members = [host for host in hosts.values() if host.mode == Mode.RAFT]
-    if run.reference["kind"] == "recorded" or ("repair" in stages and chain["state"] == "single"):
-        return False  # their cluster has ended
-    is_stopped = not all(host.is_running for host in members)
+    if "repair" in stages and chain["state"] == "single":
+        return False
+    # If the sequencer host disagrees with the members, the operator has to decide which side is right.
+    is_stopped = not chain["outdated"] and not all(host.is_running for host in members)
     if "repair" in stages:
         return is_stopped
     return bool(members and chain["unread"]) or (is_stopped and bool(run.settings.get("evnode_approved_plan")))

@@ -16,6 +16,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
+from .._run.members import hosts_from
+from .._run.reference import list_rollback_witnesses
 from .._run.registered import Result
 from .._run.run import Run, cluster_suffix
 from .._run.vault import Verbatim
@@ -175,6 +177,9 @@ def _explain_start(run: Run) -> str:
 def recover_from_outage(run: Run) -> OutageRecovery:
     """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
     decision = choose_members_to_start(*read_reports(run))
+    # After a forced rollback, the members that missed it can be a quorum, and the single sequencer may be unreachable.
+    if decision.start and (witnesses := list_rollback_witnesses(hosts_from(run.profiles))):
+        decision = StartDecision((), f"according to {', '.join(witnesses)}, a rollback has ended their cluster")
     sentences = [f"Started {', '.join(decision.start)}{_explain_start(run)}."] if decision.start else []
     if decision.reason:
         awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""

@@ -33,6 +33,16 @@ def find_recorded_sequencer(hosts: Mapping[str, Host], ids: Mapping[str, str], e
     return names[0]
 
 
+def list_rollback_witnesses(hosts: Mapping[str, Host]) -> list[str]:
+    """Return the hosts with the receipt of a rollback of the newest cluster, if others are still its members.
+
+    One that has missed a cutover has the receipt of the rollback before it, with a node id of that earlier cluster.
+    """
+    newest = max((host.cluster for host in hosts.values()), default=0)
+    node_ids = {node_id for host in hosts.values() if host.cluster == newest for node_id in host.membership}
+    return [name for name, host in hosts.items() if host.rolled_back_to in node_ids]
+
+
 def needs_stand_in(host: Host, *, is_wiped: bool) -> bool:
     """Return whether the sequencer host is unreadable, blank, or a replacement that has not joined yet.
 
@@ -50,12 +60,9 @@ def list_stand_ins(hosts: Mapping[str, Host], records: Mapping[str, str], absent
     newest = max((host.cluster for host in others.values()), default=0)
     current = {name: host for name, host in others.items() if host.cluster == newest}
     members = {name: host for name, host in current.items() if host.mode == Mode.RAFT and host.membership}
-    if not members:
+    if not members or list_rollback_witnesses(others) or any(host.mode in _ALONE for host in current.values()):
         return []
     first = next(iter(members.values()))
-    # A member that has missed a cutover still has the receipt of the rollback before it.
-    if any(host.mode in _ALONE or host.rolled_back_to in first.membership for host in current.values()):
-        return []
     if any(dict(host.membership) != dict(first.membership) for host in members.values()):
         return []
     # A full node is being rebuilt, or has left in a rollback. That cannot have been committed beside a quorum.

@@ -187,9 +187,30 @@ def test_the_records_name_the_new_sequencer_whatever_the_old_host_does(first: t.
         assert "could fork the chain" in Discovery("rollback", hosts, evnode_rollback_trust="node-1").error
 
 
-def test_the_old_cluster_is_not_started_while_the_new_sequencer_is_unreachable() -> None:
-    run = Discovery("repair", hosts_with(node_1=STOPPED, node_2=STOPPED, node_3=None, node_4=STOPPED, node_5=LEFT))
-    assert (run.reference["name"], run.chain["outage"], run.chain["starting"]) == ("node-3", False, [])
+@pytest.mark.parametrize("tag", ["repair", "all"])
+def test_a_majority_is_not_started_beside_a_stopped_single_sequencer(tag: str) -> None:
+    single = {**STOPPED, "mode": "unmanaged", "membership": {}}
+    hosts = hosts_with(node_1=single, node_3=STOPPED, node_4=STOPPED, node_5=STOPPED)
+    chain = Discovery(tag, hosts, evnode_approved_plan="none").chain
+    assert (chain["state"], chain["outage"], chain["starting"]) == ("unknown", False, [])
+
+
+@pytest.mark.parametrize("target", ["node-1", "node-2", None])
+def test_a_majority_that_missed_a_forced_rollback_is_not_started(target: str | None) -> None:
+    """The single sequencer is unreachable. Without a target, node-3 is a full node for another reason."""
+    hosts = hosts_with(7, node_1=None, node_2=None, node_3={**LEFT, "rolled_back_to": target})
+    stopped = ["node-4", "node-5", "node-6", "node-7"]
+    for name in stopped:
+        reading = {"report": {"mode": "raft", "runs": False, "cluster": 1, "log": 9, "recorded": {}}}
+        hosts[name] = {**hosts[name], "raft_bootstrap_recorded": reading, "raft_bootstrap_outage": reading}
+    recovery = Discovery("repair", hosts).decide("recover_from_outage")
+    assert recovery["start"] == ([] if target else stopped)
+    assert ("according to node-3, a rollback has ended their cluster" in recovery["sentence"]) == bool(target)
+
+
+def test_repair_needs_the_recorded_sequencer() -> None:
+    run = Discovery("repair", hosts_with(node_1=STOPPED, node_2=LEFT, node_3=None, node_4=LEFT, node_5=LEFT))
+    assert (run.reference["name"], run.chain["starting"]) == ("node-3", [])
     assert "nor a single sequencer: node-3 was unreachable" in run.decide("check_repair")["msg"]
 
 
