@@ -61,7 +61,8 @@ class Ledger:
     def read_logs(self, hosts: Iterable[Host]) -> None:
         """Record the heights that one Raft log has twice. Two logs may differ in a block that was never committed."""
         for host in hosts:
-            with contextlib.suppress(raft_store.RaftStoreError):
+            # A host has no log after a rollback.
+            with contextlib.suppress(raft_store.RaftStoreError, StopIteration):
                 times: dict[int, int] = {}
                 for height, time_ns in raft_store.blocks(raft_log(self._lab, host)):
                     self._sources.add(host.name)
