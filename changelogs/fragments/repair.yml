@@ -8,5 +8,7 @@ minor_changes:
   - A rollback can name its target with ``evnode_rollback_to``, and lost members with ``evnode_rollback_lost``.
     ``evnode_rollback_trust`` can name any member. ``status`` reports ``inventory-outdated`` until the inventory is updated.
 bugfixes:
+  - An outage recovery no longer starts members that missed a forced rollback, if another host has recorded that rollback.
+  - A rollback without a lost member now lets its target lead first, if the quorum allows it. Its DA-included height could freeze.
   - After a rollback to another member, a former sequencer host that returned made the chain look like an unfinished cluster.
   - A rollback that was interrupted while its target fetched blocks could not be repeated, and reported a possible split brain.

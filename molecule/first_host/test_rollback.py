@@ -30,7 +30,8 @@ def target(lab: Settings, controller: Controller, ledger: Ledger) -> Host:
     controller.run_tags("all")
     assert ledger.find_second_blocks() == []
     machine.power_cut(lab.hosts[0])
-    power.wait_for_leader(lab, list(lab.hosts[1:]))
+    if power.wait_for_leader(lab, list(lab.hosts[1:])) == lab.hosts[2]:
+        controller.run_tags("lead", "-e", "evnode_leader=node-2")
     return lab.hosts[2]
 
 
@@ -54,6 +55,7 @@ def test_the_named_member_becomes_the_single_sequencer(lab: Settings, controller
     with Stream(lab, lab.hosts[1:]):
         outcome = controller.run_tags("rollback", *NAMED)
     assert "move node-3 to evnode_sequencer, and remove node-1." in " ".join(outcome.text.split())
+    assert "leadership transfer before the rollback" in " ".join(outcome.text.split())
     assert [history.mode(lab, host) for host in lab.hosts[1:]] == ["follower", "single", "follower", "follower"]
     wait_for_blocks(lab, target, list(lab.hosts[1:]))
     assert controller.run_tags("rollback", *NAMED).count("changed") == 0

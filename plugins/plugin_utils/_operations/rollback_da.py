@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from .._health.da import inclusion_lag_s, repair_start_heights
 from .._run.registered import Result
@@ -23,12 +24,17 @@ from .successor import choose_successor, read_rule
 
 def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
     """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help."""
+    missing = run.chain["missing"]
+    needed = quorum(len(run.names) + len(missing))
+    # The old leader exits when it steps down, and lost members still count for the quorum.
+    if len(run.chain["membership_differences"]) > len(missing) or len(run.names) <= needed:
+        return {}
     lag_s = inclusion_lag_s(run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer))
     in_sync, lagging = split_by_sync(run)
     leaders = find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT))
     if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
         return {}
-    if read_rule(run, leaders[0], in_sync).find_quorum_problem(run.sequencer):
+    if read_rule(run, leaders[0], in_sync)._replace(quorum=needed).find_quorum_problem(run.sequencer):
         return {}
     return {"leader": leaders[0], "successor": run.sequencer}
 
@@ -47,7 +53,8 @@ def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
     """Return the restart of the sequencer's host, nothing if it needs none. Raises HaError if it is not safe."""
     statuses, (in_sync, lagging) = run.results.statuses(Result.VERIFICATION_REFERENCE), split_by_sync(run)
     if lagging or run.chain["state"] != "cluster" or run.chain["membership_differences"]:
-        reason = f"Not in sync: {describe_lag(lagging)}" if lagging else "A migration or membership change is pending"
+        other = "A member is lost, or a migration or membership change is pending"
+        reason = f"Not in sync: {describe_lag(lagging)}" if lagging else other
         raise HaError(f"The DA repair needs a cluster with all members in sync. {reason}. {_WITHOUT_REPAIR}")
     start_height = repair_start_heights(statuses).get(run.sequencer)
     if start_height is None:

@@ -13,7 +13,9 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.typed_command import typed_command
 from .._health.in_sync import rebuild_command
+from .._run.registered import Result
 from .._run.run import Run
+from .._run.running_nodes import find_leaders
 
 
 def rollback_command(run: Run, *, target: str = "", lost: Sequence[str] = (), is_forced: bool = False) -> str:
@@ -39,9 +41,12 @@ def refuse_missing_target(run: Run) -> None:
     ):
         return
     reason = run.chain["unread"].get(name, "has no node").rstrip(".")
+    # Any other target may have to continue with a frozen DA-included height.
+    leaders = find_leaders(run.results.statuses(Result.ROLLBACK_STATUS))
+    advice = f", preferably the leader {leaders[0]}" if len(leaders) == 1 else ""
     raise HaError(
         f"Cannot roll back, because the target is down: {name} {reason}. Nothing was changed. Bring it back. If it is "
-        f"permanently lost, choose one of {', '.join(members)} as MEMBER, and run "
+        f"permanently lost, choose one of {', '.join(members)} as MEMBER{advice}, and run "
         f"{rollback_command(run, target='MEMBER', lost=[name])}"
     )
 

@@ -38,7 +38,7 @@
     file: lead.yml
   when:
     - "'rollback' in evnode_run_tags and evnode_rollback_trust | length == 0 and not rollback_repairs_da"
-    - discovery_chain.state == 'cluster' and discovery_chain.membership_differences | length == 0
+    - discovery_chain.state == 'cluster'
     - hostvars[evnode_sequencer_host].rollback_status.status.leader | default(none) is false
 
 - name: Remove an abandoned block from the target's execution client

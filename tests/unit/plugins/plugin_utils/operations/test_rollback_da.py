@@ -9,7 +9,7 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da import repair_start_heights
-from tests.unit.plugins.action.test_decide import read_twice, run_decision
+from tests.unit.plugins.action.test_decide import members, read_twice, run_decision
 
 CHAIN = {"joining": [], "state": "cluster", "membership_differences": []}
 
@@ -34,6 +34,22 @@ def decide(about, leader, frozen=(), down=(), **chain):
 )
 def test_leadership_moves_only_if_that_is_safe_and_helps(leader, frozen, down, transfers):
     result = decide("plan_transfer_before_rollback", leader, frozen, down)
+    assert (result.get("msg"), result.get("successor")) == (None, "node-1" if transfers else None)
+
+
+@pytest.mark.parametrize(
+    ("size", "lost", "others", "transfers"),
+    [(4, 1, 0, True), (5, 2, 0, True), (3, 2, 0, False), (2, 1, 0, False), (3, 0, 1, False)],
+)
+def test_leadership_moves_without_lost_members_if_the_quorum_can_spare_the_leader(size, lost, others, transfers):
+    groups = members(size)
+    hosts = {name: read_twice(leader=name == "node-2") for name in groups["evnode_members"]}
+    chain = {
+        **CHAIN,
+        "missing": [f"lost-{number}" for number in range(lost)],
+        "membership_differences": ["."] * (lost + others),
+    }
+    result = run_decision("plan_transfer_before_rollback", hosts, groups=groups, discovery_chain=chain)
     assert (result.get("msg"), result.get("successor")) == (None, "node-1" if transfers else None)
 
 
