@@ -25,15 +25,14 @@ from .successor import choose_successor, read_rule
 def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
     """Return the transfer to the sequencer's host, or nothing if it is not safe or would not help."""
     missing = run.chain["missing"]
-    needed = quorum(len(run.names) + len(missing))
-    # The old leader exits when it steps down, and lost members still count for the quorum.
-    if len(run.chain["membership_differences"]) > len(missing) or len(run.names) <= needed:
+    if len(run.chain["membership_differences"]) > len(missing):
         return {}
     lag_s = inclusion_lag_s(run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer))
     in_sync, lagging = split_by_sync(run)
     leaders = find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT))
     if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
         return {}
+    needed = quorum(len(run.names) + len(missing))  # lost members keep their votes
     if read_rule(run, leaders[0], in_sync)._replace(quorum=needed).find_quorum_problem(run.sequencer):
         return {}
     return {"leader": leaders[0], "successor": run.sequencer}

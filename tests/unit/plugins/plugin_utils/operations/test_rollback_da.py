@@ -44,6 +44,7 @@ def test_leadership_moves_only_if_that_is_safe_and_helps(leader, frozen, down, t
 def test_leadership_moves_without_lost_members_if_the_quorum_can_spare_the_leader(size, lost, others, transfers):
     groups = members(size)
     hosts = {name: read_twice(leader=name == "node-2") for name in groups["evnode_members"]}
+    hosts["node-1"]["verification_reference"]["status"]["da"] = {"include_lag_s": 2}
     chain = {
         **CHAIN,
         "missing": [f"lost-{number}" for number in range(lost)],
