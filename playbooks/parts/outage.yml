@@ -22,7 +22,8 @@
             name: evnode.sequencer_ha.raft_bootstrap
             tasks_from: outage.yml
           vars:
-            raft_bootstrap_tries_again: "{{ 'repair' in evnode_run_tags or discovery_chain.unread | length == 0 }}"
+            raft_bootstrap_tries_again: >-
+              {{ 'repair' in evnode_run_tags or not (discovery_chain.unread or evnode_in_maintenance) }}
       always:
         - name: Release the run lock
           ansible.builtin.include_role:

@@ -204,6 +204,14 @@ def test_repair_has_no_play_of_a_migration() -> None:
     }
 
 
+@pytest.mark.parametrize(("tags", "migrates"), [("site", True), ("site,repair", False), ("repair", False)])
+def test_the_tag_of_an_importing_playbook_adds_no_stage_to_a_repair(tmp_path: Path, tags: str, migrates: bool) -> None:
+    (tmp_path / "hosts").write_text("")
+    (tmp_path / "site.yml").write_text(f"- import_playbook: {CHECKOUT / 'migrate.yml'}\n  tags: [site]\n")
+    shown = playbook.run(tmp_path, "site.yml", "--tags", tags, "--list-tasks").stdout
+    assert ("Cut over to the cluster" in shown, "Check the repair" in shown) == (migrates, not migrates)
+
+
 def test_every_stage_of_the_migration_has_a_known_tag() -> None:
     plays = list_tagged_plays("stages.yml")
     tags = {play["name"]: set(play["tags"]) for play in plays}
