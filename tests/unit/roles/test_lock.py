@@ -33,7 +33,7 @@ def releases_on_failure(task: dict[str, Any]) -> bool:
 def test_every_task_under_the_lock_releases_it_on_failure() -> None:
     unprotected = []
     for part in sorted(path.name for path in PARTS.iterdir()):
-        is_locked = part == "verify.yml"  # a stage of the migration
+        is_locked = part in ("stages.yml", "repair.yml", "members.yml", "verify.yml", "finalize.yml")  # after lock.yml
         for task in (task for play in load_plays(part) for task in play["tasks"]):
             is_locked = is_locked or "acquire the run lock" in str(task).lower()
             if "release.yml" in str(task):
@@ -52,7 +52,7 @@ def test_every_task_under_the_lock_releases_it_on_failure() -> None:
     ],
 )
 def test_only_failed_hosts_release_the_lock_early(tmp_path: Path, failure: dict[str, Any], released: list[str]) -> None:
-    (block,) = load_plays("verify.yml")[0]["tasks"]
+    block = load_plays("verify.yml")[0]["tasks"][-1]
     block["block"][0] = {"block": [{"fail": {"msg": "injected failure"}, **failure}]}  # as a role is imported
     block["always"][0]["ansible.builtin.include_tasks"]["file"] = str(PARTS.parent / "tasks" / "failed.yml")
     hosts, answers = synced_members(leader="node-1", lock_taken={})
@@ -99,11 +99,12 @@ def test_the_raft_port_is_tested_after_a_new_member_is_admitted(tmp_path: Path, 
 
 
 def test_every_action_that_acquires_the_lock_releases_it_on_success() -> None:
-    """Only the stages of a migration are followed by end.yml."""
+    """Only lock.yml, for the stages of a migration or a repair, is followed by end.yml."""
     parts = {path.stem: path.read_text(encoding="utf-8") for path in (CHECKOUT / "playbooks" / "parts").glob("*.yml")}
-    locking = [name for name, text in parts.items() if "stage_role: lock" in text and name != "stages"]
+    locking = [name for name, text in parts.items() if "stage_role: lock" in text and name != "lock"]
     assert "action" in locking
     assert [name for name in locking if "tasks_from: release.yml" not in parts[name]] == []
+    assert parts["repair"].endswith("import_playbook: end.yml\n")
 
 
 def test_a_resume_may_abort_the_backup_of_a_halted_chain(tmp_path: Path) -> None:
