@@ -53,7 +53,8 @@ def test_repair_restores_the_quorum(lab: Settings, controller: Controller, survi
     machine.execute(survivors[1], ["sh", "-ec", f"rm {files}; systemctl daemon-reload"])
     assert controller.run_status().health["state"] == "down"
 
-    assert "Block production has resumed" in controller.run_tags("repair").text
+    repaired = controller.run_tags("repair").text
+    assert f"Could not start {survivors[1].name} yet" in repaired and "Block production has resumed" in repaired
     assert controller.run_status().health["in_sync"] == [host.name for host in survivors]
     assert controller.run_tags("repair").count("changed") == 0
 

@@ -144,9 +144,9 @@ def check_config(run: Run) -> ConfigCheck:
         lines.append(f"WARNING: The configuration of {name} could not be read: {error}")
     lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
     lines += _section("Drift (manual edits):", {name: state["drift"] for name, state in states.items()})
-    # A member that this run has just started was read before that.
-    started = (run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start") or ()
-    current = {name: state for name, state in states.items() if name not in started or state["changes"]}
+    # A stopped node needs no restart if this run has just started it, or if it is in maintenance.
+    stopped = {*(run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start", ()), *run.chain["down"]}
+    current = {name: state for name, state in states.items() if name not in stopped or state["changes"]}
     lines += _section("Restart pending:", _pending_restarts(current))
     restarts = [
         name for name, state in current.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))

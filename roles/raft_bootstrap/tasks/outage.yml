@@ -22,11 +22,19 @@
   ansible.builtin.systemd_service:
     name: "{{ evnode_unit }}.service"
     state: started
+  register: raft_bootstrap_started
   ignore_errors: "{{ raft_bootstrap_tries_again }}"
   when: inventory_hostname in raft_bootstrap_recovery.start
 
 - name: Report which members were started
   ansible.builtin.debug:
-    msg: "{{ raft_bootstrap_recovery.sentence }}"
+    msg: >-
+      {{ 'Could not start ' ~ raft_bootstrap_unstarted | join(', ') ~ ' yet. The run tries again after it has restored the files.'
+         if raft_bootstrap_unstarted else raft_bootstrap_recovery.sentence }}
+  vars:
+    raft_bootstrap_unstarted: >-
+      {{ raft_bootstrap_recovery.start | map('extract', hostvars) | selectattr('raft_bootstrap_started.failed', 'defined')
+         | selectattr('raft_bootstrap_started.failed') | map(attribute='inventory_hostname') | list
+         if raft_bootstrap_tries_again else [] }}
   run_once: true
   when: raft_bootstrap_recovery.sentence | length > 0
