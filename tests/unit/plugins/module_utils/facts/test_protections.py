@@ -77,7 +77,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
         (lambda host: setattr(host, "nft", Result(1, "", "not supported")), "raft-firewall", "CONFIG_NF_TABLES"),
         (lambda host: host.rules.unlink(), "raft-firewall", "not installed"),
         (lambda host: setattr(host, "nft", Result(0, "", "")), "raft-firewall", "evnode-raft-port-node.timer"),
-        (lambda host: setattr(host, "restricts_accounts", False), "raft-accounts", "sequencer_ha.migrate"),
+        (lambda host: setattr(host, "restricts_accounts", False), "raft-accounts", "sequencer_ha.repair"),
         (lambda host: host.services.update({"evnode-guard-node.service": "inactive"}), "guard", "--now evnode-guard"),
         (lambda host: host.services.update({"evnode-watch-node.service": "failed"}), "watch", "service is failed"),
         (lambda host: host.tools.remove("ss"), "dead-connections", "dnf install iproute"),
