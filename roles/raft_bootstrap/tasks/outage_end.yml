@@ -11,5 +11,5 @@
     msg: >-
       {{ 'Block production has resumed. ' if verification_summary.resumed | default(false) else '' }}The other stages were
       skipped, because they need {{ discovery_chain.unread | join(', ') }}. Run the same command again once every host is back.
-      To do what is possible without {{ 'them' if discovery_chain.unread | length > 1 else 'it' }}, run {{ lookup('evnode.sequencer_ha.run_value', 'commands').repair }}
+      To do what is possible until then, run {{ lookup('evnode.sequencer_ha.run_value', 'commands').repair }}
   run_once: true
