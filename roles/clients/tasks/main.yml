@@ -19,8 +19,7 @@
 - name: Install the watch service
   ansible.builtin.include_tasks:
     file: leader.yml
-  # A repair of a single sequencer installs nothing.
-  when: evnode_http_port | int > 0 and not (discovery_chain.state == 'single' and 'repair' in evnode_run_tags)
+  when: evnode_http_port | int > 0 and not clients_only_updates
 
 - name: Set up or remove the client proxy
   ansible.builtin.include_tasks:
