@@ -335,7 +335,7 @@ def test_status_shows_the_others_while_the_former_sequencer_is_unreachable(
         status = controller.run_status()
         refused = controller.run("away-back", "--tags", "rollback")
     assert refused.code != 0
-    log = "node-1 is not known to run as the sequencer.*was unreachable.*Nothing was changed"
+    log = "the target is down: node-1 was unreachable.*Nothing was changed.*evnode_rollback_to=MEMBER"
     assert re.search(log, refused.text), refused.tail()
     assert (status.outcome.code, status.outcome.count("changed")) == (0, 0), status.outcome.tail()
     assert status.health["state"] == "degraded"
