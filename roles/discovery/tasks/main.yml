@@ -15,7 +15,7 @@
   run_once: true
   register: discovery_reference
 
-- name: Use a member that is not the inventory's sequencer host
+- name: Let another member act as the sequencer host
   ansible.builtin.include_tasks:
     file: reference.yml
   when: discovery_reference.kind != 'inventory' and evnode_is_sequencer

@@ -4,7 +4,7 @@
     file: client_path.yml
   when: discovery_chain.down | length > 0 and discovery_chain.state not in ['single', 'unknown'] and evnode_client_parts | length > 0
 
-- name: Check that a repair can match the inventory
+- name: Refuse an unknown chain state, or a change of members
   evnode.sequencer_ha.decide:
     about: check_repair
   run_once: true
