@@ -53,7 +53,7 @@ def test_a_member_that_can_start(member: Member, host: Commands) -> None:
     [
         ("home/config/signer.json", "the signing key is missing at"),
         ("home/program", "the binary is missing at"),
-        ("etc/chain/raft/args.env", "migrate -i INVENTORY to restore it"),
+        ("etc/chain/raft/args.env", "repair -i INVENTORY to restore it"),
     ],
 )
 def test_a_missing_file_is_reported(member: Member, host: Commands, tmp_path: Path, path: str, part: str) -> None:
