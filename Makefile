@@ -148,6 +148,10 @@ lint-style:
 docs: $(VENV)/.lab ## regenerate the tables of checks and settings in docs/reference/
 	$(PYTHON) -m lab.docs
 
+.PHONY: zipapps
+zipapps: $(VENV)/.lab ## regenerate the list of modules in each zipapp, after a change to the imports of host code
+	$(BIN)/python -m lab.zipapps
+
 .PHONY: lint-types
 lint-types:
 	$(BIN)/mypy -p lab -p ansible_collections.evnode.sequencer_ha.plugins

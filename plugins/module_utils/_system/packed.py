@@ -6,14 +6,15 @@
 
 from __future__ import annotations
 
-import ast
 import hashlib
 import io
 import os
 import sys
 import typing as t
 import zipfile
-from collections.abc import Iterator
+from collections.abc import Mapping
+
+from .packed_modules import MODULES
 
 RELEASE = "1.3.0"
 """The version in galaxy.yml, which Ansible does not send to hosts."""
@@ -25,7 +26,12 @@ def pack(entry: str) -> bytes:
     It contains only that module and what it imports at run time, so an edit to any other file does not change it.
     ``evnode_ha.__version__`` is the release and a checksum of these sources.
     """
-    sources = dict(sorted(_collect_sources(entry).items()))
+    return pack_modules(entry, MODULES[entry])
+
+
+def pack_modules(entry: str, modules: Mapping[str, str]) -> bytes:
+    """Return the zipapp of ``entry`` with these modules: by package, their names with whitespace between them."""
+    sources = dict(sorted(_read_sources(modules).items()))
     checksum = hashlib.sha256(b"\0".join(name.encode() + b"\0" + source for name, source in sources.items()))
     files = {
         "__main__.py": f"import sys\nfrom evnode_ha.{entry} import main\nsys.exit(main(sys.argv[1:]))\n".encode(),
@@ -40,29 +46,15 @@ def pack(entry: str) -> bytes:
     return buffer.getvalue()
 
 
-def _collect_sources(entry: str) -> dict[str, bytes]:
-    """Return the sources of a module and of all that it imports, by path below ``module_utils``."""
+def _read_sources(modules: Mapping[str, str]) -> dict[str, bytes]:
+    """Return the sources of the modules, and an empty one for each package, by path below ``module_utils``."""
     base = os.path.dirname(os.path.dirname(__file__))
     # Ansible sends modules in an archive, which only the loader can read.
     loader = t.cast(t.Any, sys.modules[__name__]).__loader__
     sources: dict[str, bytes] = {}
-    pending = [tuple(entry.split("."))]
-    while pending:
-        package, module = pending.pop()
-        path = f"{package}/{module}.py"
-        if path not in sources:
+    for package, names in modules.items():
+        sources[f"{package}/__init__.py"] = b""
+        for name in names.split():
+            path = f"{package}/{name}.py"
             sources[path] = loader.get_data(os.path.join(base, path))
-            sources[f"{package}/__init__.py"] = b""
-            pending += _find_imports(ast.parse(sources[path]), package)
     return sources
-
-
-def _find_imports(node: ast.AST, package: str) -> Iterator[tuple[str, str]]:
-    """Yield package and module of each relative import, also in functions, except those for the type checker."""
-    if isinstance(node, ast.ImportFrom) and node.level:
-        parts = ([package] if node.level == 1 else []) + (node.module.split(".") if node.module else [])
-        yield from ((parts[0], module) for module in parts[1:] or [alias.name for alias in node.names])
-    is_for_types = isinstance(node, ast.If) and ast.unparse(node.test).endswith("TYPE_CHECKING")
-    for child in node.orelse if isinstance(node, ast.If) and is_for_types else ast.iter_child_nodes(node):
-        if not isinstance(child, ast.expr):
-            yield from _find_imports(child, package)

@@ -11,8 +11,8 @@ import hashlib
 import json
 import os
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
 from tests.unit.plugins.module_utils.private_systemd import PrivateSystemd
+from tests.unit.plugins.module_utils.zipapp import pack_any
 
 DATA = "/srv/execution/data"
 # What the collection needs of geth. It begins another chain where its database is missing.
@@ -83,7 +83,7 @@ def test_a_client_gets_an_account_and_a_unit_and_loses_them_again(private_system
     target.update(jwt_file="/home/chain/jwt", eth_url=url, engine_url=url)
     machine.write({"/opt/geth": PROGRAM, "/run.py": RUN, "/etc/group": "root:x:0:\nchain:x:23456:\n"})
     os.chmod(machine.root / "opt" / "geth", 0o755)
-    (machine.root / "collection").write_bytes(packed.pack("_execution_client.install"))
+    (machine.root / "collection").write_bytes(pack_any("_execution_client.install"))
     machine.boot()
 
     def run(action: str) -> str:

@@ -10,8 +10,8 @@ import shutil
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
+from tests.unit.plugins.module_utils.zipapp import pack_any
 
 pytestmark = pytest.mark.skipif(not shutil.which("nft"), reason="needs nft")
 
@@ -53,7 +53,7 @@ class Host:
         self.length = "/64 nodad" if ":" in prefix else "/24"
         machine.write({"/prefix": prefix, "/node.py": PRELUDE + NODE, "/etc/evnode-ha/chain/raft/args.env": ""})
         (machine.root / "etc/evnode-ha/chain/current").symlink_to("raft")
-        (machine.root / "collection").write_bytes(packed.pack("_operations.raft_firewall"))
+        (machine.root / "collection").write_bytes(pack_any("_operations.raft_firewall"))
         machine.boot()
         self.add_namespace("peer", f"{prefix}1", f"{prefix}2")
         self.start("chain", f"User=chain\nExecStart={PYTHON} /node.py 0 99")

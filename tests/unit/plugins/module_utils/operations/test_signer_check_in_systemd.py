@@ -9,8 +9,8 @@ from __future__ import annotations
 import base64
 import json
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
 from tests.unit.plugins.module_utils.private_systemd import PrivateSystemd
+from tests.unit.plugins.module_utils.zipapp import pack_any
 
 ASK = """\
 import sys
@@ -42,7 +42,7 @@ def test_the_restrictions_of_the_unit_apply(private_systemd: PrivateSystemd) -> 
         unit = f"[Service]\nUser=chain\nExecStart=/node\n{settings}\n"
         machine.write({f"/etc/systemd/system/chain{number}.service": unit})
     (machine.root / "node").chmod(0o755)
-    (machine.root / "collection").write_bytes(packed.pack("_operations.signer_check"))
+    (machine.root / "collection").write_bytes(pack_any("_operations.signer_check"))
     machine.boot()
 
     def find_problem(unit: str, passphrase: str = PASSPHRASE) -> str:

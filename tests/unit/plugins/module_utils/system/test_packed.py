@@ -2,12 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A zipapp contains exactly what its entry module imports."""
+"""A zipapp contains exactly the listed modules, and they suffice to import it."""
 
 from __future__ import annotations
 
 import io
-import re
 import subprocess
 import sys
 import zipfile
@@ -16,44 +15,33 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.packed_modules import MODULES
 
 CHECKOUT = Path(__file__).parents[5]
-ENTRIES = sorted(
-    {
-        entry
-        for path in CHECKOUT.glob("plugins/module_utils/*/*.py")
-        for entry in re.findall(r'\bpack\("(_[\w.]+)"\)', path.read_text(encoding="utf-8"))
-    }
-)
 IMPORT = "import importlib, sys; sys.path.insert(0, sys.argv[1]); importlib.import_module(sys.argv[2]).main"
 
 
-@pytest.mark.parametrize("entry", ENTRIES)
+@pytest.mark.parametrize("entry", MODULES)
 def test_every_zipapp_can_be_imported(tmp_path: Path, entry: str) -> None:
     path = tmp_path / "app.pyz"
     path.write_bytes(packed.pack(entry))
     subprocess.run([sys.executable, "-I", "-c", IMPORT, str(path), f"evnode_ha.{entry}"], check=True)
 
 
-def test_only_imported_files_change_the_zipapp_and_its_version(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    sources = {
-        "_a/entry.py": "from . import near\nif t.TYPE_CHECKING:\n  from . import typed\n"
-                       "def f():\n  from .._b.lazy import x\n",
-        "_a/near.py": "from .._b import far\n", "_b/far.py": "from .._a.entry import f\n", "_b/lazy.py": "",
-        "_a/typed.py": "", "_b/unused.py": "",
-    }  # fmt: skip
+def test_only_listed_files_change_the_zipapp_and_its_version(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    names = ["_a/entry.py", "_a/near.py", "_a/unused.py", "_b/far.py"]
     monkeypatch.setattr(packed, "__file__", str(tmp_path / "_system/packed.py"))
 
     def pack_with_edit(edited: str | None) -> tuple[bytes, bytes]:
-        for name, source in sources.items():
+        for name in names:
             (tmp_path / name).parent.mkdir(exist_ok=True)
-            (tmp_path / name).write_text(source + ("# edited\n" if name == edited else ""))
-        content = packed.pack("_a.entry")
+            (tmp_path / name).write_text("# edited\n" if name == edited else "")
+        content = packed.pack_modules("_a.entry", {"_a": "entry\n    near", "_b": "far"})
         with zipfile.ZipFile(io.BytesIO(content)) as archive:
             return content, archive.read("evnode_ha/__init__.py")
 
     content, version = pack_with_edit(None)
-    assert [name for name in sources if pack_with_edit(name)[0] == content] == ["_a/typed.py", "_b/unused.py"]
+    assert [name for name in names if pack_with_edit(name)[0] == content] == ["_a/unused.py"]
     assert pack_with_edit("_b/far.py")[1] != version
 
 

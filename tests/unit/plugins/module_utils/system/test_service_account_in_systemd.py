@@ -6,8 +6,8 @@
 
 from __future__ import annotations
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import packed
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
+from tests.unit.plugins.module_utils.zipapp import pack_any
 
 GROUPS = "root:x:0:\nmessagebus:x:81:\njwt:x:30001:\nlog:x:30002:chain\nda:x:30003:\n"
 ASK = """\
@@ -36,7 +36,7 @@ def test_the_credentials_match_the_units(private_systemd: PrivateSystemd) -> Non
             "/ask.py": ASK,
         }
     )
-    (machine.root / "collection").write_bytes(packed.pack("_system.service_account"))
+    (machine.root / "collection").write_bytes(pack_any("_system.service_account"))
     machine.boot()
     machine.run("systemctl", "start", "chain.service")
     output = (machine.root / "home/chain/told").read_text().split()
