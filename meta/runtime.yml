@@ -17,8 +17,11 @@ action_groups:
     - host_info
     - maintenance
     - member
+    - member_binary
     - member_client
     - member_config
+    - member_files
+    - member_firewall
     - node_status_info
     - outage_info
     - peer_id_info

@@ -4,73 +4,74 @@
 
 from __future__ import annotations
 
-import base64
-import json
 import typing as t
-
-from ansible.plugins.action import ActionBase
+from collections.abc import Mapping
 
 from ..module_utils._member.member import addresses_of
-from ..module_utils._node.flags import mask_arguments, mask_environment
+from ..module_utils._node.flags import mask_environment
 from ..module_utils._node.host_address import rewrite_for_host
 from ..module_utils._system.errors import HaError
-from ..plugin_utils._action.remote import execute, member_options, require_no_log, secrets_hidden
+from ..plugin_utils._action.member_action import MemberAction
+from ..plugin_utils._action.remote import member_options
 from ..plugin_utils._action.run_values import cluster_rtt_ms, peer_ids
 from ..plugin_utils._config import sources
 from ..plugin_utils._config.file_set import Options, build_file_set, pack_request
 from ..plugin_utils._config.original import has_own_unit
 from ..plugin_utils._run.run import Run
+from . import member_binary, member_files, member_firewall
 
 _NEED_MATERIAL = ("prepared", "installed", "inspected", "sealed", "data_moved")
 _INSTALL_SERVICES = ("installed", "inspected", "services_installed")
+# Earlier releases had these states here, and accepted every option with each. Their modules take only these options.
+_MOVED = (
+    (
+        member_binary.ActionModule,
+        ("binaries_recorded", "binary_tested", "binary_compared", "guard_checked", "upgrade_completed"),
+        ("program", "program_sha256", "application_flags", "allow_unguarded", "has_run", "timeout"),
+    ),
+    (member_files.ActionModule, ("configured", "config_checked"), ("files",)),
+    (
+        member_firewall.ActionModule,
+        ("firewall_read", "firewall_probing", "firewall_installed", "firewall_extended", "firewall_removed"),
+        ("addresses",),
+    ),
+)
+_COMMON_OPTIONS = ("state", "profile", "cluster", "name", "run")
 
 
-class ActionModule(ActionBase):
-    """Adds options for this host from the results of earlier stages, and runs the module."""
+class ActionModule(MemberAction):
+    MODULE = "member"
 
-    def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
-        result: dict[str, t.Any] = super().run(tmp, task_vars)
-        run, state = Run(task_vars), self._task.args.get("state")
-        options = member_options(run)
-        if state == "configured":
-            require_no_log(self)
-        else:
-            with secrets_hidden(run):
-                options.update(_unit_options(run, state))
-        result.update(execute(self, module_args={**options, **self._task.args}, task_vars=task_vars))
-        if result.get("failed") and result.get("msg"):
-            result["msg"] = run.settings.hide(result["msg"])  # it may quote the node
-        return result
+    def route(self) -> tuple[type[MemberAction], Mapping[str, t.Any]]:
+        arguments = self._task.args
+        for action, states, options in _MOVED:
+            if arguments.get("state") in states:
+                return action, {name: arguments[name] for name in (*_COMMON_OPTIONS, *options) if name in arguments}
+        return super().route()
 
-
-def _unit_options(run: Run, state: str) -> dict[str, t.Any]:
-    """Return the options with secrets. Everything that prints a task's arguments would print them."""
-    if state in _NEED_MATERIAL:
-        sources.refuse_untrusted_material(run)
-    cluster, material = run.chain["cluster"], sources.find_material(run)
-    variables = (material.get("environment") if material else None) or []
-    is_first = run.host == run.sequencer and not run.sequencer_profile["provisioned"]
-    options: dict[str, t.Any] = {
-        "role": "sequencer" if is_first else "joiner",
-        "environment": list(rewrite_for_host(variables, *addresses_of(run.host, cluster["members"]))),
-    }
-    if state in ("installed", "inspected"):
-        options.update(_from_original(run, run.host))
-    if state in (*_INSTALL_SERVICES, "leadership_transferred") and (client := _execution_client(run)):
-        options["client"] = client
-    if state in _INSTALL_SERVICES and run.settings.get("evnode_self_repair"):
-        options.update(self_repair=True, intake_ports=run.settings.get("evnode_intake_ports", run.host))
-    if state == "binary_tested" and (flags := run.settings.get("evnode_application_flags", run.host)):
-        masked = mask_arguments([str(word) for word in flags])
-        options["application_flags"] = base64.b64encode(json.dumps(masked).encode()).decode()
-    if state == "config_checked":
-        options["files"] = base64.b64encode(sources.yaml_to_validate(run, run.host)).decode()
-    if state == "inspected":
-        final = Options(cluster, peer_ids(run), cluster_rtt_ms(run), "final", ["follower", "raft"])
-        on_disk = sources.readings_of(run)[run.host]
-        options["files"] = pack_request({"files": build_file_set(run, final, on_disk).files, "based_on": on_disk})
-        options["run_key"] = run.variable("discovery_run_key")
-    return options
+    @staticmethod
+    def secret_options(run: Run, state: str) -> dict[str, t.Any]:
+        if state in _NEED_MATERIAL:
+            sources.refuse_untrusted_material(run)
+        cluster, material = run.chain["cluster"], sources.find_material(run)
+        variables = (material.get("environment") if material else None) or []
+        is_first = run.host == run.sequencer and not run.sequencer_profile["provisioned"]
+        options: dict[str, t.Any] = {
+            "role": "sequencer" if is_first else "joiner",
+            "environment": list(rewrite_for_host(variables, *addresses_of(run.host, cluster["members"]))),
+        }
+        if state in ("installed", "inspected"):
+            options.update(_from_original(run, run.host))
+        if state in (*_INSTALL_SERVICES, "leadership_transferred") and (client := _execution_client(run)):
+            options["client"] = client
+        if state in _INSTALL_SERVICES and run.settings.get("evnode_self_repair"):
+            options.update(self_repair=True, intake_ports=run.settings.get("evnode_intake_ports", run.host))
+        if state == "inspected":
+            final = Options(cluster, peer_ids(run), cluster_rtt_ms(run), "final", ["follower", "raft"])
+            on_disk = sources.readings_of(run)[run.host]
+            options["files"] = pack_request({"files": build_file_set(run, final, on_disk).files, "based_on": on_disk})
+            options["run_key"] = run.variable("discovery_run_key")
+        return options
 
 
 def _execution_client(run: Run) -> dict[str, str] | None:

@@ -53,9 +53,8 @@ class ActionModule(ActionBase):
 
         def configure(request: WriteRequest | None) -> dict[str, t.Any]:
             packed = {"files": pack_request(request)} if request else {}
-            return call(
-                self, "member", {**member_options(run, options.cluster), "state": "configured", **packed}, variables
-            )
+            module_args = {**member_options(run, options.cluster), "state": "configured", **packed}
+            return call(self, "member_files", module_args, variables)
 
         with secrets_hidden(run):
             on_disk = unconfirmed = None

@@ -63,6 +63,34 @@ options:
     required: true
 """
 
+    MEMBER = r"""
+options:
+  cluster:
+    description: The cluster to join or leave, as returned by M(evnode.sequencer_ha.decide).
+    type: dict
+    required: true
+  name:
+    description: Name of this host among the members of O(cluster).
+    type: str
+    required: true
+  run:
+    description: ID of this run, which is recorded in the journal.
+    type: str
+    required: true
+"""
+
+    GUARD = r"""
+options:
+  allow_unguarded:
+    description: Whether to accept a new binary even if the guard service does not work with it.
+    type: bool
+    default: false
+  has_run:
+    description: Whether the cluster has run the new binary before, so that the guard service is not checked.
+    type: bool
+    default: false
+"""
+
     CLIENT = r"""
 options:
   client:

@@ -15,10 +15,14 @@ description:
   - This module is internal to the collection. Each O(state) is one step, and repeating a completed step changes
     nothing.
   - In directories that are writable by the service account, the module operates with the permissions of that account.
+  - The states of M(evnode.sequencer_ha.member_binary), M(evnode.sequencer_ha.member_files) and
+    M(evnode.sequencer_ha.member_firewall) are accepted too, and run in those modules.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.profile
+  - evnode.sequencer_ha._attributes.member
   - evnode.sequencer_ha._attributes.client
+  - evnode.sequencer_ha._attributes.guard
 attributes:
   diff_mode:
     support: full
@@ -31,23 +35,12 @@ options:
       - V(installed) creates a node key and a systemd unit derived from the sequencer's. The unit cannot start until a
         mode is selected. On the sequencer, it only adds a drop-in through which a symlink selects the node's mode. The
         original unit is not modified, and a restart runs exactly the same command as before.
-      - V(configured) writes O(files). Without them, or if they were built from another configuration than the one on
-        disk, it only returns that configuration, with its secrets.
-      - V(config_checked) changes nothing. It fails if the node's binary rejects the settings in the inventory.
       - V(inspected) changes nothing. It returns what a run without tags would have to do on this member, the checksums
-        of its secrets, and the result of V(firewall_read).
+        of its secrets, and what M(evnode.sequencer_ha.member_firewall) reads.
       - V(following) runs the node as a full node.
       - V(sealed) writes the cluster membership to the Raft log. For this, a second node process runs in an isolated
         network namespace, without affecting the running node.
       - V(mode_restored) recreates a missing mode symlink. It does not start the node.
-      - V(binaries_recorded) returns whether this member has run the binary with O(program_sha256), and records the
-        other binaries that it has run.
-      - V(binary_tested) changes nothing. It runs O(program), or else the installed binary, in a sandbox. It fails if
-        the guard would not work with that binary, and warns about what it could not verify.
-      - V(binary_compared) changes nothing. It compares the member's binaries with O(program_sha256).
-      - V(guard_checked) changes nothing. It fails unless the guard service reads the current leader's Raft entries,
-        and had time to check that leader.
-      - V(upgrade_completed) deletes the previous binaries if the installed one has O(program_sha256).
       - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
       - V(client_found) changes nothing. It returns the execution client's unit.
       - V(client_repaired) removes an abandoned block from the execution client, if the started node rejects one.
@@ -66,17 +59,6 @@ options:
         downtime of two block times.
       - V(leading) changes nothing. It fails unless this member produces blocks as the leader.
       - V(da_caught_up) changes nothing. It waits for the DA-included height, and fails if that does not advance.
-      - V(firewall_read) changes nothing. It returns the source addresses that this member uses to connect to the
-        others, and the addresses that may connect to its Raft port.
-      - V(firewall_probing) makes this member connect repeatedly to the Raft ports of the other members, for up to ten
-        minutes, so that they can observe its source address. It returns the result of V(firewall_read).
-      - V(firewall_installed) restricts the Raft port, which has no authentication, to the members. The restriction
-        persists after a reboot and after the host's firewall rules are replaced. The other members must be in state
-        V(firewall_probing). If the restriction could lock out a member, the port stays open and the module warns.
-        Before a cutover, the rules are tested and installed, and the handover loads them.
-      - V(firewall_extended) also allows the future members in O(addresses) to connect to the Raft port, if it is
-        restricted.
-      - V(firewall_removed) removes the restriction of the Raft port, and everything that would reapply it.
       - V(cleaned_up) removes everything that would act as, or appear to be, part of a former cluster. On the sequencer,
         it implies V(unmanaged). Use it only while the chain runs with a single sequencer.
       - V(unmanaged) restores the sequencer's unit to its state before V(installed).
@@ -88,17 +70,10 @@ options:
     choices:
       - prepared
       - installed
-      - configured
-      - config_checked
       - inspected
       - following
       - sealed
       - mode_restored
-      - binaries_recorded
-      - binary_tested
-      - binary_compared
-      - guard_checked
-      - upgrade_completed
       - restart_checked
       - client_found
       - client_repaired
@@ -111,11 +86,6 @@ options:
       - leadership_transferred
       - leading
       - da_caught_up
-      - firewall_read
-      - firewall_probing
-      - firewall_installed
-      - firewall_extended
-      - firewall_removed
       - cleaned_up
       - unmanaged
       - absent
@@ -125,18 +95,6 @@ options:
     type: str
     choices: [sequencer, joiner]
     default: joiner
-  cluster:
-    description: The cluster to join or leave, as returned by M(evnode.sequencer_ha.decide).
-    type: dict
-    required: true
-  name:
-    description: Name of this host among the members of O(cluster).
-    type: str
-    required: true
-  run:
-    description: ID of this run, which is recorded in the journal.
-    type: str
-    required: true
   environment:
     description:
       - All environment variables that the sequencer's unit sets, as C(NAME=value). They are stored in a file that only
@@ -144,18 +102,6 @@ options:
     type: list
     elements: str
     default: []
-  application_flags:
-    description: For O(state=binary_tested), flags that replace those in O(profile), as a Base64-encoded JSON list.
-    type: str
-    version_added: 1.3.0
-  allow_unguarded:
-    description: Whether to accept a new binary even if the guard service does not work with it.
-    type: bool
-    default: false
-  has_run:
-    description: Whether the cluster has run the new binary before, so that the guard service is not checked.
-    type: bool
-    default: false
   leader_too:
     description: Whether to restart the member even if it is the leader. This causes a downtime of two block times.
     type: bool
@@ -211,17 +157,8 @@ options:
   successor:
     description: Name of the member in O(cluster) to transfer leadership to, before a leader stops.
     type: str
-  addresses:
-    description:
-      - The source addresses from which each other member may connect to this one, keyed by member name. The current
-        address comes first. A list is empty if the addresses are unknown. Used if O(state=firewall_installed) or
-        O(state=firewall_extended).
-    type: dict
-    default: {}
   files:
-    description:
-      - The files to write, compare or validate, as the action plugins encode them.
-      - Required if O(state=config_checked) or O(state=inspected).
+    description: The files to compare. Required if O(state=inspected). Set by the action plugin.
     type: str
   run_key:
     description: The key for the checksums. Required if O(state=inspected). Set by the action plugin.
@@ -291,14 +228,6 @@ is_incomplete:
   description: Whether V(joined) would enable the unit or complete an interrupted upgrade.
   returned: if O(state=restart_checked)
   type: bool
-binaries:
-  description: Whether the member needs the new binary, and which one it keeps until that upgrade is complete.
-  returned: if O(state=binary_compared)
-  type: dict
-is_guard_blind:
-  description: Whether the guard service cannot read the Raft log.
-  returned: if O(state=binary_compared)
-  type: bool
 is_outdated:
   description: Whether the services need an upgrade that O(keep_running_guard) has prevented.
   returned: if O(state=services_installed)
@@ -311,37 +240,9 @@ is_empty:
   description: Whether the block store is empty or an incomplete copy.
   returned: if O(state=data_moved)
   type: bool
-has_run:
-  description: Whether this member has run the binary with O(program_sha256) in a cluster.
-  returned: if O(state=binaries_recorded)
-  type: bool
 has_program:
   description: Whether the sequencer's binary is already installed on this host.
   returned: if O(state=prepared)
-  type: bool
-addresses:
-  description:
-    - The source addresses that this host may use to connect to each other member, keyed by member name. The first is
-      the one that the kernel currently selects. The others belong to the same interface.
-  returned: if O(state=firewall_read)
-  type: dict
-has_outdated_accounts:
-  description: Whether the Raft firewall's rules for local accounts are missing or outdated.
-  returned: if O(state=firewall_read)
-  type: bool
-accepted:
-  description:
-    - The addresses that this host's Raft firewall accepts, in the format of O(addresses). Empty if the port is not
-      restricted.
-  returned: if O(state=firewall_read)
-  type: dict
-is_restricted:
-  description: Whether the Raft port is closed to other hosts and to local accounts.
-  returned: if O(state=firewall_installed)
-  type: bool
-is_member:
-  description: Whether this host is a member of a cluster.
-  returned: if O(state=firewall_read)
   type: bool
 peer_id:
   description: Peer ID of the node key. V(null) in check mode if the key does not exist yet.
@@ -351,23 +252,19 @@ peer_id:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._member.member import Client, Member, profile_of
-from ..module_utils._operations import states
-from ..module_utils._system.errors import HaError
+from ..module_utils._member.member import Client
+from ..module_utils._operations.state_module import MEMBER_SPEC, run_state
+from ..module_utils._operations.states import STATES
 
 
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": list(states.STATES)},
-            "profile": {"type": "dict", "required": True},
+            **MEMBER_SPEC,
+            "state": {"type": "str", "required": True, "choices": list(STATES)},
             "role": {"type": "str", "choices": ["sequencer", "joiner"], "default": "joiner"},
-            "cluster": {"type": "dict", "required": True},
-            "name": {"type": "str", "required": True},
-            "run": {"type": "str", "required": True},
             "environment": {"type": "list", "elements": "str", "default": [], "no_log": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
-            "application_flags": {"type": "str", "no_log": True},
             "allow_unguarded": {"type": "bool", "default": False},
             "has_run": {"type": "bool", "default": False},
             "leader_too": {"type": "bool", "default": False},
@@ -381,7 +278,6 @@ def main() -> None:
             "watch_port": {"type": "int"},
             "fault": {"type": "str", "choices": ["stopped", "killed", "frozen", "cut off"]},
             "successor": {"type": "str"},
-            "addresses": {"type": "dict", "default": {}},
             "files": {"type": "str", "no_log": True},
             "run_key": {"type": "str", "no_log": True},
             "keep_running_guard": {"type": "bool", "default": False},
@@ -390,29 +286,12 @@ def main() -> None:
         },
         # Not successor: a follower has no leadership to transfer, and is called without one.
         required_if=[
-            ("state", "config_checked", ["files"]),
             ("state", "inspected", ["files", "run_key"]),
             ("state", "fault_injected", ["fault"]),
         ],
         supports_check_mode=True,
     )
-    params = module.params
-    step, client = states.STATES[params.pop("state")], params.pop("client")
-    missing = [
-        key for key in ("unit", "binary", "home", "yaml_path", "user", "group") if not params["profile"].get(key)
-    ]
-    if missing:
-        module.fail_json(msg=f"The profile has no {', '.join(missing)}. Pass the result of sequencer_info unchanged.")
-    params["profile"] = profile_of(params["name"], params["profile"], params["cluster"].get("members") or [])
-    try:
-        # No option of this module sets one of the member's trusted paths.
-        member = Member(**params, client=Client(**client) if client else None)  # type: ignore[unchecked-path]
-        result = step(member, module.check_mode)
-    except (HaError, OSError) as exc:
-        module.fail_json(msg=str(exc))
-    for warning in result.warnings:
-        module.warn(warning)
-    module.exit_json(changed=bool(result.changes), changes=result.changes, diff=result.diffs, **result.returned)
+    run_state(module, STATES)
 
 
 if __name__ == "__main__":

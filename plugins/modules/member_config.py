@@ -21,7 +21,8 @@ description:
   - Also records the original configuration and the applied one under C(/var/lib/evnode-ha).
   - All existing configuration keys are preserved, including unknown ones. The node's own flags are moved from the
     command line to the file, because a flag would silently override the file. Application flags are not changed.
-  - The files are generated on the controller and written on the member. Secrets are omitted from diffs.
+  - The files are generated on the controller, and written by M(evnode.sequencer_ha.member_files). Secrets are omitted
+    from diffs.
 options:
   cluster:
     description: The cluster that the member belongs to, as returned by M(evnode.sequencer_ha.decide).

@@ -9,11 +9,7 @@ Each function imports its own dependencies, because the host compiles every impo
 
 from __future__ import annotations
 
-import base64
-import contextlib
-import json
 import os
-import types
 import typing as t
 
 from .._member import mode as _mode
@@ -21,22 +17,12 @@ from .._system import systemd
 from .._system.errors import HaError
 from .._system.files import remove_tree
 from .._system.trusted_path import join
-from .._types.config import WriteRequest
 from .._types.mode import Mode
+from .state_module import State, StateResult
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
     from .._system.as_account import Account
-    from .raft_port import RaftPort
-
-
-class StateResult(t.NamedTuple):
-    """The changes that were made, or would be in check mode, as sentences and diffs, and further return values."""
-
-    changes: t.Sequence[str]
-    diffs: t.Sequence[dict[str, str]] = ()
-    returned: t.Mapping[str, t.Any] = types.MappingProxyType({})
-    warnings: t.Sequence[str] = ()
 
 
 def prepare_host(member: Member, check: bool) -> StateResult:
@@ -103,37 +89,10 @@ def install_unit(member: Member, check: bool) -> StateResult:
     return StateResult(changes, outcome.diffs, results, warnings)
 
 
-def write_config(member: Member, check: bool) -> StateResult:
-    """Write the member's configuration files, or return the ``config`` from which they have to be built."""
-    from .._member.store import yaml_copy_path
-    from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
-    from .write_files import apply_files
-
-    request: WriteRequest | None = json.loads(base64.b64decode(member.files)) if member.files else None
-    if not request or request["based_on"]:
-        from .._facts.config import read
-
-        on_disk = read(member.unit)
-        if not request or on_disk != {**(request["based_on"] or {}), "setting_types": None}:
-            return StateResult([], returned={"config": on_disk})
-    # The store's path in these files has to exist before a node starts with them.
-    params = {**member.profile, "store": member.profile["db_path"], "files": request["files"]}
-    records = [join(member.state, name) for name in (APPLIED_CONFIG, ORIGINAL_CONFIG)]
-    params["root_paths"] = [*records, yaml_copy_path(member.profile["home"])]
-    files, _diffs = apply_files(params, adding=True, check=check)
-    return StateResult([f"write {file['path']}" for file in files if file["changed"]], returned={"files": files})
-
-
-def validate_config(member: Member, _check: bool) -> StateResult:
-    """Fail if the node's binary rejects the evnode.yaml in ``files``."""
-    from .validate_config import validate
-
-    validate(member, base64.b64decode(member.files or ""))
-    return StateResult([])
-
-
 def inspect_member(member: Member, _check: bool) -> StateResult:
     """Return the work that is ``pending`` for a run without tags, and what has to be compared between members."""
+    from .file_states import write_config
+    from .firewall_states import open_raft_port, read_firewall
     from .inspection import find_due_restart, find_leftovers, read_checksums
 
     config, unit = write_config(member, check=True), install_unit(member, check=True)
@@ -176,6 +135,7 @@ def seal_membership(member: Member, check: bool) -> StateResult:
     from .._clients.closed_ports import open_ports
     from .._member.seal import seal
     from .da_start import record_start_height
+    from .firewall_states import open_raft_port
     from .store_link import LinkResult, link_store
 
     changed, _state = seal(member, check=check)
@@ -210,60 +170,6 @@ def _switch_to_raft(member: Member, check: bool) -> _mode.Change:
         cluster=member.cluster["number"],
         check=check,
     )
-
-
-def record_binaries(member: Member, check: bool) -> StateResult:
-    """Return whether the member ``has_run`` a binary. Record the other ones, which that binary is about to replace."""
-    from .._member import binary_history
-
-    known = binary_history.list_binaries(member)
-    if not check:
-        with contextlib.suppress(HaError, OSError):  # an unwritable member: the record of any other one suffices
-            binary_history.record(member, known - {member.program_sha256})
-    return StateResult([], returned={"has_run": member.program_sha256 in known})
-
-
-def try_binary(member: Member, check: bool) -> StateResult:
-    """Fail if a test shows that a new binary breaks the guard. The running node and its binary are not changed."""
-    from .new_binary import require_safe_binary
-
-    if check and member.program:
-        return StateResult([])  # it was not transferred
-    warning = require_safe_binary(member)
-    return StateResult([], warnings=[warning] if warning else [])
-
-
-def compare_binaries(member: Member, _check: bool) -> StateResult:
-    """Return what the member has of the new binary and of its last good one."""
-    from .._member.binary_upgrade import read_binaries
-    from .guard_check import is_guard_blind
-
-    return StateResult([], returned={"binaries": read_binaries(member), "is_guard_blind": is_guard_blind(member.unit)})
-
-
-def check_guard(member: Member, _check: bool) -> StateResult:
-    """Fail unless the guard works with the binary of the current leader."""
-    from .._node.rpc import NodeClient
-    from .._system.process import run
-    from .._system.wait import SYSTEM_CLOCK
-    from .guard_check import require_working_guard
-
-    node = NodeClient(member.profile["rpc_address"])
-    return StateResult([], warnings=require_working_guard(member, node, run, SYSTEM_CLOCK))
-
-
-def complete_upgrade(member: Member, check: bool) -> StateResult:
-    """Delete the previous binaries if the member has the new one."""
-    from .._member import binary_history
-    from .._member.binary_upgrade import plan_upgrade
-
-    upgrade = plan_upgrade(member)
-    if not upgrade or upgrade.is_due:
-        return StateResult([])
-    if not check:
-        upgrade.keep()
-        binary_history.record(member, {member.program_sha256})
-    return StateResult([f"delete the previous versions of {upgrade.path}"])
 
 
 def check_pending_restart(member: Member, _check: bool) -> StateResult:
@@ -358,6 +264,7 @@ def install_guard(member: Member, check: bool) -> StateResult:
 def remove_protections(member: Member, check: bool) -> StateResult:
     """Remove the guard and the Raft firewall of a cluster that never started."""
     from .._services import member_services
+    from .firewall_states import open_raft_port
 
     remove = member_services.remove_guard if member.watch_port else member_services.remove
     return StateResult([*open_raft_port(member, check).changes, *remove(member, check=check)])
@@ -416,80 +323,13 @@ def wait_for_da(member: Member, _check: bool) -> StateResult:
     return StateResult([], warnings=[f"{member.name} has {lag} more blocks to find on the DA layer."] if lag else [])
 
 
-def read_firewall(member: Member, check: bool) -> StateResult:
-    """Return this member's source addresses, and the addresses that its Raft firewall accepts."""
-    from . import raft_accounts, raft_firewall
-
-    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
-    rules = raft_firewall.installed_rules(port)
-    accepted = rules.members if rules and rules.port == me.port and not rules.joining else ()
-    return StateResult(
-        [],
-        returned={
-            "addresses": raft_firewall.find_source_addresses(peers),
-            "accepted": {peer.name: list(peer.sources) for peer in accepted},
-            "has_outdated_accounts": rules is not None and not raft_accounts.is_current(port, me, rules),
-            "is_member": raft_firewall.is_member(port),
-        },
-    )
-
-
-def start_test_connections(member: Member, check: bool) -> StateResult:
-    """Keep connecting to the other members' Raft ports, so that they see this member's source address."""
-    from . import raft_firewall
-
-    if not check:
-        raft_firewall.start_test_connections(_raft_port_of(member), raft_firewall.peers_of(member)[1])
-    return read_firewall(member, check)
-
-
-def close_raft_port(member: Member, check: bool) -> StateResult:
-    """Restrict the Raft port to the other members, which must be running their test connections."""
-    from . import raft_firewall
-
-    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
-    has_cluster = raft_firewall.is_member(port)
-    with contextlib.nullcontext() if has_cluster or check else raft_firewall.listen_in_place_of_node(me):
-        changes, warning = raft_firewall.close_port(port, me, peers, check=check, has_cluster=has_cluster)
-        if not warning:
-            more, warning = raft_firewall.restrict_accounts(port, me, check=check, has_cluster=has_cluster)
-            changes = [*changes, *more]
-    return StateResult(changes, returned={"is_restricted": not warning}, warnings=[warning] if warning else [])
-
-
-def admit_new_members(member: Member, check: bool) -> StateResult:
-    """Allow hosts that are about to become members in the Raft firewall."""
-    from . import raft_accounts, raft_firewall
-
-    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
-    changes = raft_firewall.admit(port, peers, check=check)
-    if not changes or not raft_accounts.is_installed(port):
-        return StateResult(changes)
-    # The rules for accounts list the hosts whose connections this one may route.
-    more, warning = raft_firewall.restrict_accounts(port, me, check=check)
-    return StateResult([*changes, *more], warnings=[warning] if warning else [])
-
-
-def open_raft_port(member: Member, check: bool) -> StateResult:
-    """Remove the Raft firewall."""
-    from . import raft_firewall
-
-    return StateResult(raft_firewall.open_port(_raft_port_of(member), check=check))
-
-
-def _raft_port_of(member: Member) -> RaftPort:
-    from .raft_port import RaftPort
-
-    return RaftPort(member.unit, member.config_dir, member.unit_dir)
-
-
 def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
     """Remove what a former cluster has left on this host."""
     from .._services import member_services
     from .._system.files import remove_files
     from .._system.paths import APPLIED_CONFIG, ORIGINAL_CONFIG
-    from .._system.trusted_path import join
     from .._system.unfinished import marker_path
+    from .firewall_states import open_raft_port
     from .leave import leave
 
     remains = leave(member, check=check)
@@ -506,7 +346,6 @@ def clean_up_after_cluster(member: Member, check: bool) -> StateResult:
 
 def remove_joiner(member: Member, check: bool) -> StateResult:
     """Stop and disable the node, and remove what the collection has installed."""
-
     from .._clients import peering, proxy
     from .._execution_client.install import find_installed_service
     from .._services import member_services
@@ -547,20 +386,13 @@ def uninstall_collection(member: Member, check: bool) -> StateResult:
     return StateResult([*cleaned.changes, *uninstall(member, check=check)])
 
 
-STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
+STATES: dict[str, State] = {
     "prepared": prepare_host,
     "installed": install_unit,
-    "configured": write_config,
-    "config_checked": validate_config,
     "inspected": inspect_member,
     "following": run_as_follower,
     "sealed": seal_membership,
     "mode_restored": restore_raft_mode,
-    "binaries_recorded": record_binaries,
-    "binary_tested": try_binary,
-    "binary_compared": compare_binaries,
-    "guard_checked": check_guard,
-    "upgrade_completed": complete_upgrade,
     "restart_checked": check_pending_restart,
     "client_found": find_client,
     "client_repaired": lambda member, check: _report_repairs(check_client, member, check),
@@ -573,11 +405,6 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
     "leadership_transferred": lambda member, check: _report_repairs(give_up_leadership, member, check),
     "leading": check_leading,
     "da_caught_up": wait_for_da,
-    "firewall_read": read_firewall,
-    "firewall_probing": start_test_connections,
-    "firewall_installed": close_raft_port,
-    "firewall_extended": admit_new_members,
-    "firewall_removed": open_raft_port,
     "cleaned_up": clean_up_after_cluster,
     "unmanaged": restore_original_unit,
     "absent": remove_joiner,
@@ -585,7 +412,7 @@ STATES: dict[str, t.Callable[[Member, bool], StateResult]] = {
 }
 
 
-def _report_repairs(step: t.Callable[[Member, bool], StateResult], member: Member, check: bool) -> StateResult:
+def _report_repairs(step: State, member: Member, check: bool) -> StateResult:
     """Run a step that waits for the node, and report the abandoned blocks that it removes, also if it then fails."""
     from .repair_client import read_repairs
 

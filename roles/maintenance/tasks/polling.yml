@@ -1,7 +1,7 @@
 ---
 # A resume writes no settings. A rolling restart does, after it has tested the DA node's request size limit.
 - name: Read whether the new binary can poll the DA node
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_binary:
     state: binary_compared
     program_sha256: "{{ maintenance_plan.new_binary }}"
   timeout: 300

@@ -122,7 +122,7 @@
       when: maintenance_is_resumed
 
     - name: Check that the guard reads the new leader's entries
-      evnode.sequencer_ha.member:
+      evnode.sequencer_ha.member_binary:
         state: guard_checked
         allow_unguarded: "{{ evnode_allow_unguarded }}"
         has_run: "{{ preflight_binary_has_run | default(false) }}"

@@ -15,7 +15,7 @@
 
 # The types were read only if there are overrides, and only from a binary that is safe to run.
 - name: Let the node's binary validate the new settings
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_files:
     state: config_checked
   timeout: 120
   any_errors_fatal: true

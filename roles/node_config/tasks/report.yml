@@ -1,6 +1,6 @@
 ---
 - name: Read the configuration again
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_files:
     state: configured
   timeout: 300
   register: node_config_reread

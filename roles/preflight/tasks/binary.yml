@@ -2,7 +2,7 @@
 # Tests the binary with the checksum preflight_binary_sha256 on the member preflight_binary_host, unless the cluster has
 # already run it. That is evnode_program, or else the member's installed binary. Include this file on all members.
 - name: Check whether the member has already run the binary
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_binary:
     state: binaries_recorded
     program_sha256: "{{ preflight_binary_sha256 }}"
   timeout: 300
@@ -25,7 +25,7 @@
       when: not ansible_check_mode and evnode_program | length > 0
 
     - name: Test the new binary in a sandbox
-      evnode.sequencer_ha.member:
+      evnode.sequencer_ha.member_binary:
         state: binary_tested
         program: "{{ restart_copy if evnode_program else omit }}"
         program_sha256: "{{ preflight_binary_sha256 }}"

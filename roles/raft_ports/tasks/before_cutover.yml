@@ -1,7 +1,7 @@
 ---
 # They end when the run lock is released.
 - name: Open test connections to the future Raft ports
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_probing
   register: raft_ports_read
 
@@ -13,7 +13,7 @@
 
 # On all hosts at once, because no node uses this port yet.
 - name: Test and install the Raft firewall
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_installed
     addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
   register: raft_ports_prepared

@@ -5,7 +5,7 @@
     file: read.yml
 
 - name: Add the new members to the Raft firewall
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_extended
     addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
 

@@ -9,11 +9,11 @@
 
 # They end when the run lock is released.
 - name: Open test connections to the other members' Raft ports
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_probing
 
 - name: Restrict the Raft port to members
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_installed
     addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
   throttle: 1 # a wrong rule then isolates only one member

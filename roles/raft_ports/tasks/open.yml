@@ -1,4 +1,4 @@
 ---
 - name: Remove the Raft firewall
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_removed

@@ -1,6 +1,6 @@
 ---
 - name: Read the source addresses and the Raft firewall rules
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_firewall:
     state: firewall_read
   register: raft_ports_read
 

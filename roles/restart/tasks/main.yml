@@ -161,7 +161,7 @@
   when: restart_error | length > 0
 
 - name: Delete the previous binary
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_binary:
     state: upgrade_completed
     program_sha256: "{{ restart_sha256 }}"
   timeout: 300

@@ -73,7 +73,7 @@ def synced_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str,
     readings = {name: {"status": {**in_sync, "leader": name == leader, "read_at": 9}, "hanging": ""} for name in names}
     return {name: {"discovery_chain": chain, **settings} for name in names}, {
         "node_status_info": readings,
-        "member": {"changed": True},
+        **{module: {"changed": True} for module in ("member", "member_binary", "member_files", "member_firewall")},
         "secret_rotation": {},
         "run_lock": {},
     }

@@ -93,7 +93,7 @@ def test_the_raft_port_is_tested_after_a_new_member_is_admitted(tmp_path: Path, 
     answers["decide"] = {"addresses": {name: {} for name in hosts}}
     answers["rtt_info"] = {"ports": [{"peer": "node-1", "state": state}, {"peer": "", "state": "free"}]}
     run = run_with_stubs(tmp_path, [role("raft_ports", "lift")], hosts, answers, code=0 if state == "open" else 2)
-    assert len(run.of("member", "firewall_extended")) == 3
+    assert len(run.of("member_firewall", "firewall_extended")) == 3
     assert (run.calls[-1].host, [peer["name"] for peer in run.calls[-1].arguments["peers"]]) == ("node-3", ["node-1"])
     assert ("TCP port 5001 on node-1 are blocked" in run.shown) is (state == "refused")
 

@@ -108,14 +108,15 @@ def upgrade(tmp_path: Path, **settings: Any) -> tuple[dict[str, Any], dict[str, 
     (tmp_path / "new").write_text("new")
     hosts, answers = rollout(evnode_program=str(tmp_path / "new"), **settings)
     binaries = {"is_due": True, "is_kept": False, "last_good": {"path": "/old", "sha256": "ab"}, "can_poll": None}
-    answers["member"] = {"restart_reason": "a new binary is staged", "binaries": binaries, "has_run": True}
+    answers["member"] = {"restart_reason": "a new binary is staged"}
+    answers["member_binary"] = {"binaries": binaries, "has_run": True}
     return hosts, answers
 
 
 @pytest.mark.parametrize("is_guarded", [True, False])
 def test_the_old_leader_and_the_old_binaries_stay_until_the_guards_pass(tmp_path: Path, is_guarded: bool) -> None:
     hosts, answers = upgrade(tmp_path)
-    answers["member"]["state=guard_checked"] = {"failed": not is_guarded, "msg": "the log is unreadable"}
+    answers["member_binary"]["state=guard_checked"] = {"failed": not is_guarded, "msg": "the log is unreadable"}
     no_copy = json.dumps({"restart_upgrades": False})
     run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "-e", no_copy, code=0 if is_guarded else 2)
     expected = ["joined", "joined", "leading", *["guard_checked"] * 3, "joined", *["upgrade_completed"] * 3]
@@ -136,6 +137,6 @@ def test_a_resume_asks_for_a_restart_only_if_polling_has_to_change(tmp_path: Pat
     hosts, answers = synced_members(leader="node-2", maintenance_plan={"new_binary": "ab"})
     for name, host in hosts.items():
         host["discovery_self"] = {"sequencer": {"can_poll_da": name == "node-1"}}
-    answers["member"] = {"binaries": {"can_poll": False}}
+    answers["member_binary"] = {"binaries": {"can_poll": False}}
     run = run_with_stubs(tmp_path, [role("maintenance", "polling")], hosts, answers)
     assert " ".join(run.shown.split()).count("the new one cannot poll the DA node") == 1

@@ -133,7 +133,7 @@ class Host:
         return {"base": encoded(files.yaml), "arguments": encoded(json.dumps(files.arguments).encode())}
 
     def call(self, module_name: str, module_args: dict[str, t.Any], task_vars: object) -> dict[str, t.Any]:
-        assert (module_name, module_args["state"]) == ("evnode.sequencer_ha.member", "configured")
+        assert (module_name, module_args["state"]) == ("evnode.sequencer_ha.member_files", "configured")
         self.calls += 1
         request = json.loads(base64.b64decode(module_args["files"])) if "files" in module_args else None
         if not request or request["based_on"] not in (None, self.read_config()):

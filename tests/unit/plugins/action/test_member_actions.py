@@ -41,7 +41,7 @@ class Member:
         self.hidden.append(action._task.no_log is True and action._connection._play_context.no_log is True)
         if module_args.get("state") == "read":
             return {"files": [self._read(path) for path in module_args["paths"]]}
-        assert module_name.endswith(".member")
+        assert module_name.endswith(".member_files")
         if "files" not in module_args:
             return {"config": Host(2, "follower").read_config()}
         request = json.loads(base64.b64decode(module_args["files"]))

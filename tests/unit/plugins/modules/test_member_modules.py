@@ -19,7 +19,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.modules import member
+from ansible_collections.evnode.sequencer_ha.plugins.modules import member, member_files
 from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.conftest import CHAIN_USER, GROUP, UNIT, USER, received, write_script
 
@@ -206,10 +206,15 @@ def test_symlinked_home_does_not_change_the_owner_of_its_target(
 
 
 @pytest.mark.parametrize(
-    ("state", "missing"), [("config_checked", "files"), ("inspected", "files, run_key"), ("fault_injected", "fault")]
+    ("module", "state", "missing"),
+    [
+        (member_files, "config_checked", "files"),
+        (member, "inspected", "files, run_key"),
+        (member, "fault_injected", "fault"),
+    ],
 )
 def test_a_state_is_refused_without_its_options(
-    tools: Path, profile: dict[str, t.Any], state: str, missing: str
+    run_module: Callable[..., dict[str, t.Any]], module: t.Any, state: str, missing: str
 ) -> None:
-    result = step(state, profile, tools)
+    result = run_module(module, {"state": state, "profile": {}, "cluster": {}, "name": "node-2", "run": "r"})
     assert result["failed"] and result["msg"].endswith(f"missing: {missing}")

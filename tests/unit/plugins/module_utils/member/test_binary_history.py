@@ -14,7 +14,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import binary_history
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.states import record_binaries
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.binary_states import record_binaries
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import systemd
 from tests.unit.plugins.conftest import USER
 

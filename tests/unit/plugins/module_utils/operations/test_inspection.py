@@ -7,15 +7,17 @@
 from __future__ import annotations
 
 import base64
+import functools
 import json
 from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.incomplete_copy import CLEANUP
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import inspection, states, write_files
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import file_states, inspection
+from tests.unit.plugins.conftest import GROUP, USER, systemd_reply
 
 
 @pytest.fixture
@@ -57,11 +59,27 @@ def test_only_a_followers_restart_is_due(member, monkeypatch, is_leader, due):
     assert inspection.find_due_restart(member) == due
 
 
-@pytest.mark.parametrize(("process", "writes"), [("1@1", True), ("2@2", False)])
-def test_files_are_written_only_if_their_reading_still_holds(member, monkeypatch, process, writes):
-    on_disk, written = {"process": process, "setting_types": None}, []
-    monkeypatch.setattr(config, "read", lambda _unit: on_disk)
-    monkeypatch.setattr(write_files, "apply_files", lambda params, **_options: written.append(params) or ([], []))
-    request = {"files": [], "based_on": {"process": "1@1", "setting_types": {"log.level": "string"}}}
-    result = states.write_config(member._replace(files=base64.b64encode(json.dumps(request).encode())), False)
-    assert (bool(written), result.returned) == (writes, {"files": []} if writes else {"config": on_disk})
+@pytest.mark.parametrize("event", [None, "restart", "edit"])
+def test_files_are_written_only_if_their_reading_still_holds(member, tmp_path, monkeypatch, event):
+    raft = tmp_path / "etc/chain/raft"
+    raft.mkdir(parents=True)
+    (raft / "args.env").write_text("")
+    (raft / "evnode.yaml").write_text("log: {level: info}")
+    unit = {"User": USER, "MainPID": 1}
+    host = discovery.Host(run=lambda argv, **_options: systemd_reply(argv, unit))
+    read = functools.partial(config.read, config_dir=str(tmp_path / "etc"), state_dir=str(tmp_path), host=host)
+    monkeypatch.setattr(config, "read", read)
+    # The controller's reading has the types of the settings, for which the host does not run the binary again.
+    reading = {**read("chain"), "setting_types": {"log.level": "string"}}
+    if event == "restart":
+        unit["MainPID"] = 2
+    elif event == "edit":
+        (raft / "evnode.yaml").write_text("log: {level: debug}")
+
+    target = tmp_path / "written"
+    file = {"path": str(target), "content": "", "owner": USER, "group": GROUP, "mode": "0600", "parents_mode": None}
+    request = base64.b64encode(json.dumps({"files": [file], "based_on": reading}).encode())
+    profile = {**member.profile, "user": USER, "group": GROUP, "db_path": str(tmp_path / "data")}
+    result = file_states.write_config(member._replace(profile=profile, files=request), False)
+    assert target.exists() is (event is None)
+    assert result.returned.get("config") == (read("chain") if event else None)

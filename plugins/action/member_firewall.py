@@ -1,0 +1,11 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+from __future__ import annotations
+
+from ..plugin_utils._action.member_action import MemberAction
+
+
+class ActionModule(MemberAction):
+    MODULE = "member_firewall"
