@@ -23,8 +23,8 @@ options:
   about:
     description:
       - The decision to make, by the name of its function. C(plugins/plugin_utils/_action/decisions.py) lists the
-        decisions, and the results of earlier tasks that each one needs.
-      - The module fails if one of those results is missing on all members.
+        decisions, and the results of earlier tasks that each one reads.
+      - The module fails if a result that the decision needs is missing on all members.
     type: str
     required: true
   values:

@@ -51,68 +51,144 @@ from .._run.run import Run
 class Decision(t.NamedTuple):
     """A task requests a decision by the name of its function.
 
-    ``needs``: the results without which it is refused. ``config_from``: the reading of the members' files that it uses.
+    ``needs``: the results without which it is refused. ``uses``: all others that it can read, apart from ``SHARED``.
+    Only a unit test checks ``uses``, so that a mistake here cannot stop a rollback.
+    ``config_from``: the result with the members' configuration files.
     """
 
     function: Callable[[Run], Mapping[str, object] | None]
     needs: Sequence[Result]
+    uses: Sequence[Result] = ()
     config_from: Result = Result.DISCOVERY_SELF
 
 
+SHARED = (
+    Result.DISCOVERY_REQUEST,
+    Result.DISCOVERY_SELF,
+    Result.DISCOVERY_REFERENCE,
+    Result.DISCOVERY_CHAIN,
+    Result.VERIFICATION_HEALTH,  # in place of discovery, which the playbook status does not run
+)
+"""What every decision reads through ``Run``."""
+
 _IN_SYNC = (Result.DISCOVERY_CHAIN, Result.VERIFICATION_REFERENCE, Result.VERIFICATION_CURRENT)
+# The original configuration and the checked overrides. DA polling depends on the DA node and on the binary.
+_DESIRED_CONFIG = (
+    Result.PROVISION_MATERIAL,
+    Result.NODE_CONFIG_CHECKED,
+    Result.PREFLIGHT_DA,
+    Result.VERIFICATION_DA_ACCESS,
+    Result.RESTART_UPGRADE,
+    Result.RESTART_JOINED,
+)
+_CLIENT_PATH = (Result.CLIENTS_READ, Result.ROLLBACK_OUTCOME)
+_APPROVAL = (*_DESIRED_CONFIG, *_CLIENT_PATH, Result.RAFT_BOOTSTRAP_RECOVERY)
+_NEW_CLIENTS = (Result.PROVISION_CLIENT_SOURCE, Result.PROVISION_CLIENT)
+_ROLLOUT = (
+    Result.RESTART_GATE,
+    Result.RESTART_JOINED,
+    Result.RESTART_TRANSFERRED,
+    Result.RESTART_LED,
+    Result.RESTART_GUARDED,
+)
 _DECLARED = (
-    Decision(backup_halted_member, [Result.DISCOVERY_CHAIN, Result.BACKUP_INSPECTED]),
-    Decision(backup_member, _IN_SYNC),
+    Decision(backup_halted_member, [Result.DISCOVERY_CHAIN, Result.BACKUP_INSPECTED], uses=[Result.DISCOVERY_CLIENT]),
+    Decision(backup_member, _IN_SYNC, uses=[Result.DISCOVERY_CLIENT]),
     Decision(check_backup_restart, [*_IN_SYNC, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]),
-    Decision(check_config, [Result.DISCOVERY_CHAIN]),
+    Decision(check_config, [Result.DISCOVERY_CHAIN], uses=[*_DESIRED_CONFIG, Result.RAFT_BOOTSTRAP_RECOVERY]),
     Decision(check_da_before_drill, [Result.DISCOVERY_CHAIN, Result.DRILL_DA_STATUS]),
-    Decision(check_halt, [Result.DISCOVERY_CHAIN]),
+    Decision(check_halt, [Result.DISCOVERY_CHAIN], uses=[Result.MAINTENANCE_STOPPED]),
     Decision(check_leadership_transfer, _IN_SYNC),
     Decision(check_maintenance_stop, _IN_SYNC),
-    Decision(check_repair, [Result.DISCOVERY_CHAIN]),
+    Decision(check_repair, [Result.DISCOVERY_CHAIN], uses=[*_DESIRED_CONFIG, *_CLIENT_PATH]),
     Decision(check_replacement, _IN_SYNC),
     Decision(check_resume, [Result.DISCOVERY_CHAIN, Result.MAINTENANCE_SOFTWARE]),
-    Decision(check_rollback, [Result.DISCOVERY_CHAIN, Result.ROLLBACK_STATUS]),
-    Decision(check_rollback_config, [Result.DISCOVERY_CHAIN]),
-    Decision(check_start, [Result.DISCOVERY_CHAIN]),
+    Decision(check_rollback, [Result.DISCOVERY_CHAIN, Result.ROLLBACK_STATUS], uses=_APPROVAL),
+    Decision(check_rollback_config, [Result.DISCOVERY_CHAIN], uses=_DESIRED_CONFIG),
+    Decision(check_start, [Result.DISCOVERY_CHAIN], uses=[*_APPROVAL, Result.ROLLBACK_STATUS]),
     Decision(check_uninstall, [Result.DISCOVERY_CHAIN]),
     Decision(choose_reference, [Result.DISCOVERY_SELF]),
     Decision(cutover_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
     Decision(describe_chain, [Result.DISCOVERY_SELF]),
-    Decision(evaluate_inspection, [Result.PLAN_MEMBER]),
+    Decision(evaluate_inspection, [Result.PLAN_MEMBER], uses=[*_CLIENT_PATH, Result.CLIENTS_INSPECTED]),
     Decision(measure_drill, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_CURRENT, Result.DRILL_AFTER]),
     Decision(plan_repair_before_rollback, _IN_SYNC),
-    Decision(plan_revert, [Result.DISCOVERY_CHAIN, Result.RESTART_SCOPE, Result.RESTART_ORDERED]),
-    Decision(plan_run, [Result.DISCOVERY_CHAIN]),
+    Decision(
+        plan_revert,
+        [Result.DISCOVERY_CHAIN, Result.RESTART_SCOPE, Result.RESTART_ORDERED],
+        uses=[*_ROLLOUT, Result.NODE_CONFIG_WRITTEN],
+    ),
+    Decision(
+        plan_run,
+        [Result.DISCOVERY_CHAIN],
+        uses=[*_APPROVAL, *_NEW_CLIENTS, Result.DISCOVERY_CLIENT, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT],
+    ),
     Decision(plan_transfer_before_rollback, _IN_SYNC),
-    Decision(plan_upgrade, [Result.RESTART_COMPARED]),
-    Decision(preflight, [Result.DISCOVERY_CHAIN, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT]),
+    Decision(plan_upgrade, [Result.RESTART_COMPARED], uses=[Result.PREFLIGHT_BINARY_HISTORY]),
+    Decision(
+        preflight,
+        [Result.DISCOVERY_CHAIN, Result.PREFLIGHT_HOST, Result.PREFLIGHT_RTT],
+        uses=[*_CLIENT_PATH, *_NEW_CLIENTS, Result.CLIENTS_PROBED, Result.PREFLIGHT_DA, Result.PREFLIGHT_LISTENER],
+    ),
     Decision(raft_ports, [Result.RAFT_PORTS_READ]),
-    Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS]),
+    Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS], uses=[Result.DISCOVERY_CLIENT, Result.REBUILD_VERIFIED]),
     Decision(record_halt, [Result.MAINTENANCE_BLOCKED, Result.MAINTENANCE_STOPPED]),
     Decision(
         recover_from_outage, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_RECORDED, Result.RAFT_BOOTSTRAP_OUTAGE]
     ),
     Decision(report_request_size, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_DA_ACCESS]),
     Decision(
-        report_restarts, [Result.NODE_CONFIG_CHECKED, Result.NODE_CONFIG_REREAD], config_from=Result.NODE_CONFIG_REREAD
+        report_restarts,
+        [Result.NODE_CONFIG_CHECKED, Result.NODE_CONFIG_REREAD],
+        uses=[*_DESIRED_CONFIG, Result.NODE_CONFIG_WRITTEN],
+        config_from=Result.NODE_CONFIG_REREAD,
     ),
-    Decision(report_revert, [Result.DISCOVERY_CHAIN, Result.RESTART_ORDERED, Result.RESTART_REVERT]),
+    Decision(
+        report_revert,
+        [Result.DISCOVERY_CHAIN, Result.RESTART_ORDERED, Result.RESTART_REVERT],
+        uses=[
+            *_ROLLOUT,
+            Result.NODE_CONFIG_CHECKED,
+            Result.RESTART_UPGRADE,
+            Result.RESTART_COMPARED,
+            Result.RESTART_RESTORED,
+        ],
+    ),
     Decision(request, []),
-    Decision(require_client_path, [Result.DISCOVERY_CHAIN]),
+    Decision(require_client_path, [Result.DISCOVERY_CHAIN], uses=[*_CLIENT_PATH, Result.PREFLIGHT_RESULT]),
     Decision(require_clients_routed, [Result.DRILL_CLIENTS]),
     Decision(require_da_access, [Result.VERIFICATION_DA_ACCESS]),
     Decision(require_da_published, [Result.DRILL_SUBMISSION]),
     Decision(require_peers_in_sync, _IN_SYNC),
     Decision(require_repaired, _IN_SYNC),
     Decision(require_spare_member, _IN_SYNC),
-    Decision(restart_order, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED]),
-    Decision(restart_report, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED]),
+    Decision(
+        restart_order,
+        [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED],
+        uses=[Result.NODE_CONFIG_CHECKED, Result.RESTART_PREVIEW, Result.RESTART_SCOPE, Result.RESTART_UPGRADE],
+    ),
+    Decision(
+        restart_report,
+        [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED],
+        uses=[
+            Result.RESTART_SCOPE,
+            Result.RESTART_ORDERED,
+            Result.RESTART_JOINED,
+            Result.RESTART_TRANSFERRED,
+            Result.RESTART_SHORTENED,
+            Result.RESTART_AFTER,
+        ],
+    ),
     Decision(restart_scope, [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE]),
     Decision(rollback_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
-    Decision(rollback_warnings, []),
-    Decision(summarize_run, [Result.VERIFICATION_HEALTH], config_from=Result.VERIFICATION_HEALTH),
-    Decision(verify_cluster, [Result.VERIFICATION_STATUS]),
+    Decision(rollback_warnings, [], uses=[Result.ROLLBACK_DA]),
+    Decision(
+        summarize_run,
+        [Result.VERIFICATION_HEALTH],
+        uses=[*_DESIRED_CONFIG, *_CLIENT_PATH, Result.PREFLIGHT_RESULT],
+        config_from=Result.VERIFICATION_HEALTH,
+    ),
+    Decision(verify_cluster, [Result.VERIFICATION_STATUS], uses=[Result.RESTART_SCOPE]),
 )
 DECISIONS = {decision.function.__name__: decision for decision in _DECLARED}
 

@@ -91,6 +91,10 @@ def height_before_restart(run: Run) -> int:
     return max((statuses[name]["height"] or 0 for name in selected if name in statuses), default=0)
 
 
+def secret_warnings(run: Run) -> list[str]:
+    return rotation.secret_warnings(run, Result.SECRETS_COMPARED)
+
+
 VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "action": requested_action,
     "actions": lambda _run: list(ACTIONS),
@@ -121,5 +125,5 @@ VALUES: t.Mapping[str, t.Callable[[Run], object]] = {
     "jwt_rotation_order": rotation.jwt_rotation_order,
     "passphrase_rotation_hosts": rotation.passphrase_rotation_hosts,
     "is_rotation_reverted": rotation.is_rotation_reverted,
-    "secret_warnings": rotation.secret_warnings,
+    "secret_warnings": secret_warnings,
 }

@@ -90,7 +90,7 @@ def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
             f"{REPLACE_HINT}"
         )
     if successor != leader:
-        rule = read_rule(run, leader, [*peers_in_sync, leader])
+        rule = read_rule(run, leader, [*peers_in_sync, leader], Result.VERIFICATION_REFERENCE)
         require_quorum(rule, successor)
         refuse_futile_transfer(run, leader, successor)
         # A rolling restart names its own successor, and has to be able to finish.

@@ -13,7 +13,7 @@ from .._clients.proxy import plan_proxy
 from .._findings.finding import is_blocked
 from .._run.registered import Result
 from .._run.run import Run
-from .raft_firewall import raft_ports
+from .raft_firewall import compare_firewalls
 from .rotation import secret_warnings
 
 
@@ -32,7 +32,7 @@ def evaluate_inspection(run: Run) -> Inspection:
     if has_work or is_blocked(plan_proxy(run).findings):
         return {"is_up_to_date": False, "lines": []}
     if run.settings.get("evnode_close_raft_ports"):
-        is_up_to_date = not raft_ports(run, Result.PLAN_MEMBER)["differ"]
+        is_up_to_date = not compare_firewalls(run, Result.PLAN_MEMBER)["differ"]
     else:
         is_up_to_date = not any(result["has_firewall"] for result in results)
     return {"is_up_to_date": is_up_to_date, "lines": secret_warnings(run, Result.PLAN_MEMBER) if is_up_to_date else []}

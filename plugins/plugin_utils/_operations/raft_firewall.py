@@ -27,7 +27,11 @@ class RaftPorts(t.TypedDict):
     differ: t.Sequence[str]
 
 
-def raft_ports(run: Run, reading: Result = Result.RAFT_PORTS_READ) -> Verbatim[RaftPorts]:
+def raft_ports(run: Run) -> Verbatim[RaftPorts]:
+    return compare_firewalls(run, Result.RAFT_PORTS_READ)
+
+
+def compare_firewalls(run: Run, reading: Result) -> RaftPorts:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
     connecting, accepted, is_member, is_outdated = (
         run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member", "has_outdated_accounts")

@@ -69,7 +69,7 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
     """
     chain, raft_nodes = run.chain, find_raft_nodes(run.results.statuses(Result.RESTART_BEFORE))
     unreadable = list(chain["down"])
-    if run.variable("restart_only_followers"):
+    if run.values["only_followers"]:
         leaders = find_leaders(run.results.statuses(Result.RESTART_BEFORE))
         return {
             "selected": [name for name in run.names if name not in leaders],
@@ -116,7 +116,7 @@ def restart_order(run: Run) -> RestartOrder:
     """
     scope, statuses = run.result(Result.RESTART_SCOPE), run.results.statuses(Result.RESTART_BEFORE)
     examined = {name: result or {} for name, result in run.results.by_member(Result.RESTART_EXAMINED).items()}
-    reboots = run.settings.get("evnode_reboot") and not run.variable("restart_only_followers")
+    reboots = run.settings.get("evnode_reboot") and not run.values["only_followers"]
     reasons = {
         name: reason
         for name in scope["selected"]

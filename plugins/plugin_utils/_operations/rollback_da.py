@@ -33,7 +33,8 @@ def plan_transfer_before_rollback(run: Run) -> Verbatim[SyncCheck]:
     if lag_s or lagging or len(leaders) != 1 or run.sequencer in leaders:
         return {}
     needed = quorum(len(run.names) + len(missing))  # lost members keep their votes
-    if read_rule(run, leaders[0], in_sync)._replace(quorum=needed).find_quorum_problem(run.sequencer):
+    rule = read_rule(run, leaders[0], in_sync, Result.VERIFICATION_REFERENCE)
+    if rule._replace(quorum=needed).find_quorum_problem(run.sequencer):
         return {}
     return {"leader": leaders[0], "successor": run.sequencer}
 

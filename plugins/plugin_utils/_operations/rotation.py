@@ -29,7 +29,7 @@ def jwt_rotation_order(run: Run) -> list[str]:
     return sorted(pending, key=lambda name: (None, False, True).index(statuses[name].get("leader")))
 
 
-def secret_warnings(run: Run, reading: Result = Result.SECRETS_COMPARED) -> list[str]:
+def secret_warnings(run: Run, reading: Result) -> list[str]:
     """Return a warning if the members' passphrases differ, and one if their JWT secrets do."""
     checksums = {name: read for name, read in run.results.parts(reading, "checksums").items() if read}
     if not checksums:

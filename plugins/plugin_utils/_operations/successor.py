@@ -20,9 +20,7 @@ from .._run.run import Run
 from .._run.running_nodes import find_leaders
 
 
-def read_rule(
-    run: Run, leader: str, in_sync: Sequence[str], reading: Result = Result.VERIFICATION_REFERENCE
-) -> SuccessorRule:
+def read_rule(run: Run, leader: str, in_sync: Sequence[str], reading: Result) -> SuccessorRule:
     return build_successor_rule(run.results.statuses(reading), leader, in_sync, run.chain["cluster"]["quorum"])
 
 
@@ -39,7 +37,7 @@ def _cannot_publish(name: str, statuses: Mapping[str, Status]) -> bool:
 
 def choose_successor(run: Run, member: str, in_sync: Sequence[str]) -> str:
     """Return who takes over if ``member`` leads at its stop. Raises HaError if it leads, and no successor is safe."""
-    rule = read_rule(run, member, in_sync)
+    rule = read_rule(run, member, in_sync, Result.VERIFICATION_REFERENCE)
     successor = rank_successors(rule, rule.followers, run.results.statuses(Result.VERIFICATION_REFERENCE))[0]
     if member in find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT)):
         require_quorum(rule, successor)

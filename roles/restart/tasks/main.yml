@@ -35,6 +35,8 @@
 - name: Check that a quorum remains during each restart
   evnode.sequencer_ha.decide:
     about: restart_scope
+    values:
+      only_followers: "{{ restart_only_followers | default(false) }}"
   run_once: true
   register: restart_scope
 
@@ -98,6 +100,8 @@
 - name: Determine the order of the restarts
   evnode.sequencer_ha.decide:
     about: restart_order
+    values:
+      only_followers: "{{ restart_only_followers | default(false) }}"
   run_once: true
   register: restart_ordered
 
