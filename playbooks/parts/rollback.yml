@@ -14,6 +14,8 @@
       ansible.builtin.import_role:
         name: evnode.sequencer_ha.rollback
         tasks_from: check.yml
+      vars:
+        rollback_cause: requested
 
 - name: Roll back to the single sequencer
   hosts: evnode_members
@@ -39,6 +41,8 @@
         - name: Run the rollback
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.rollback
+          vars:
+            rollback_cause: requested
         - name: Release the run lock
           ansible.builtin.import_role:
             name: evnode.sequencer_ha.lock

@@ -53,6 +53,9 @@ from .rollback_target import (
     rollback_command,
 )
 
+Cause = t.Literal["requested", "failed_cutover", "membership_change"]
+"""The parameter ``rollback_cause`` of the role."""
+
 _FAILOVER_S = 10.0
 """A chain that is electing a leader, or a busy host, does not count as stopped."""
 NOTHING_TO_DO: RollbackCheck = {
@@ -367,7 +370,8 @@ def max_height(statuses: Mapping[str, Status], last_block: LastBlock) -> int:
 
 def check_rollback(run: Run) -> RollbackCheck:
     """Return what the handover of a rollback has to know. Raises HaError if the rollback is refused."""
-    if "rollback" in run.tags.selected:
+    cause: Cause = run.values["cause"]
+    if cause == "requested":
         refuse_missing_target(run)
     check_start(run)
     chain, last_block = run.chain, recorded_last_block(run, Result.ROLLBACK_STATUS)
@@ -379,12 +383,12 @@ def check_rollback(run: Run) -> RollbackCheck:
             f"Cannot roll back: the member configuration is missing on {lost}. Nothing was changed. To restore it, "
             f"run {typed_command('repair')} first, then {rollback_command(run)} again."
         )
-    if run.values.get("cutover"):
+    if cause == "failed_cutover":
         return check_automatic(run, last_block)
     # A membership change has shown its plan.
     return {
         **check_requested(run, last_block),
-        "steps": list_rollback_steps(run) if "rollback" in run.tags.selected else [],
+        "steps": list_rollback_steps(run) if cause == "requested" else [],
     }
 
 

@@ -16,6 +16,8 @@
     name: evnode.sequencer_ha.rollback
     tasks_from: after_cutover.yml
   vars:
+    rollback_cause: failed_cutover
+    rollback_reason: "{{ raft_bootstrap_outcome.reason }}"
     lock_may_be_lost: true
   when: raft_bootstrap_outcome.verdict == 'unhealthy'
 

@@ -1,7 +1,7 @@
 ---
 - name: Report the reason for the automatic rollback
   ansible.builtin.debug:
-    msg: "The new cluster did not produce a block in time, so this run rolls back to the single sequencer: {{ raft_bootstrap_outcome.reason }}"
+    msg: "The new cluster did not produce a block in time, so this run rolls back to the single sequencer: {{ rollback_reason }}"
   run_once: true
 - name: Discover the members' state again
   ansible.builtin.include_role:
@@ -29,5 +29,5 @@
     file: main.yml
 - name: Report that the migration was rolled back
   ansible.builtin.fail:
-    msg: "The migration was rolled back, and the single sequencer is producing blocks. Cause: {{ raft_bootstrap_outcome.reason }}."
+    msg: "The migration was rolled back, and the single sequencer is producing blocks. Cause: {{ rollback_reason }}."
   run_once: true

@@ -3,13 +3,12 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: 1
-    da: "{{ raft_bootstrap_outcome is not defined }}"
-    compare: "{{ 20 if raft_bootstrap_outcome is not defined else 0 }}" # beyond what the watch service has compared
+    da: "{{ rollback_can_be_refused }}"
+    compare: "{{ 20 if rollback_can_be_refused else 0 }}" # beyond what the watch service has compared
     # A healthy leader logs each block before it stores it, and a failover takes several seconds.
-    store_timeout: "{{ [[5 * evnode_node.block_time_s | default(1, true), 10] | max, 120] | min if raft_bootstrap_outcome is not defined else 0 }}"
-    # After a failed cutover, block production has stopped, so no check refuses the rollback.
+    store_timeout: "{{ [[5 * evnode_node.block_time_s | default(1, true), 10] | max, 120] | min if rollback_can_be_refused else 0 }}"
     # Only the sequencer's own DA node can delay its first block.
-    endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if evnode_is_sequencer and raft_bootstrap_outcome is not defined else [] }}"
+    endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if evnode_is_sequencer and rollback_can_be_refused else [] }}"
   timeout: 300
   register: rollback_status
   ignore_errors: true # the next task reports the members that could not be read
@@ -18,7 +17,7 @@
   evnode.sequencer_ha.decide:
     about: check_rollback
     values:
-      cutover: "{{ raft_bootstrap_outcome | default({}) }}"
+      cause: "{{ rollback_cause }}"
   run_once: true
   register: rollback_check
 
@@ -37,4 +36,4 @@
 - name: Check the settings for after the rollback
   ansible.builtin.include_tasks:
     file: settings.yml
-  when: discovery_chain.state != 'single' and raft_bootstrap_outcome is not defined
+  when: discovery_chain.state != 'single' and rollback_cause != 'failed_cutover'

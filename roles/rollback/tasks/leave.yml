@@ -37,7 +37,7 @@
   ansible.builtin.include_tasks:
     file: lead.yml
   when:
-    - "'rollback' in evnode_run_tags and evnode_rollback_trust | length == 0 and not rollback_repairs_da"
+    - rollback_cause == 'requested' and evnode_rollback_trust | length == 0 and not rollback_repairs_da
     - discovery_chain.state == 'cluster'
     - hostvars[evnode_sequencer_host].rollback_status.status.leader | default(none) is false
 

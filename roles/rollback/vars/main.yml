@@ -3,6 +3,8 @@
 rollback_cluster: "{{ discovery_chain.old or evnode_cluster }}"
 # The inventory's members, without those in evnode_rollback_lost.
 rollback_members: "{{ evnode_cluster.members | map(attribute='name') | list }}"
-rollback_repairs_da: "{{ evnode_repair_da | bool and 'rollback' in evnode_run_tags }}"
+# After a failed cutover, block production has stopped, so no check refuses the rollback.
+rollback_can_be_refused: "{{ rollback_cause != 'failed_cutover' }}"
+rollback_repairs_da: "{{ evnode_repair_da | bool and rollback_cause == 'requested' }}"
 # After a failed cutover, the sequencer restarts exactly what ran before: the inventory's settings may be the cause.
-rollback_modes: "{{ ['single', 'follower'] if evnode_is_sequencer and raft_bootstrap_outcome is not defined else ['follower'] }}"
+rollback_modes: "{{ ['single', 'follower'] if evnode_is_sequencer and rollback_cause != 'failed_cutover' else ['follower'] }}"

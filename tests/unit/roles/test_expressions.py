@@ -26,6 +26,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Halt, Maintenance, Status
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.decisions import DECISIONS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._action.run_values import VALUES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback import Cause
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.actions import ACTIONS
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import STAGES
 from tests.unit.released.test_released import documentation
@@ -135,6 +136,7 @@ def checker() -> Checker:
     # These two are plain strings in Python, and are compared with constants there.
     variables["discovery_self"].append({"sequencer": [{"mode": resolve(Mode)}]})
     variables["discovery_request"].append({"tags": resolve(list[t.Literal[(*ACTIONS, *STAGES, "all")]])})
+    variables["rollback_cause"] += resolve(Cause)
     return Checker(variables, aliases, {name: return_type(function) for name, function in VALUES.items()})
 
 
@@ -147,6 +149,22 @@ def test_tasks_use_only_existing_keys_and_names(checker: Checker) -> None:
         if problem not in ACCEPTED
     ]
     assert not problems, "\n".join(problems)
+
+
+def test_every_caller_tells_the_role_rollback_its_cause() -> None:
+    causes = {
+        (called.get("tasks_from", "main.yml"), task.get("vars", {}).get("rollback_cause"))
+        for task in find_mappings(read_files())
+        for called in (task.get("ansible.builtin.import_role"), task.get("ansible.builtin.include_role"))
+        if called and called["name"] == f"{PREFIX}rollback"
+    }
+    assert causes == {
+        ("check.yml", "requested"),
+        ("main.yml", "requested"),
+        ("report.yml", None),
+        ("after_cutover.yml", "failed_cutover"),
+        ("regroup.yml", "membership_change"),
+    }
 
 
 def test_tasks_request_only_existing_states_of_modules() -> None:
@@ -173,6 +191,7 @@ def test_tasks_request_only_existing_states_of_modules() -> None:
         "rollback_fenced.results | rejectattr('typo', 'defined')",
         "discovery_chain.state in ['single', 'typo']",
         "discovery_chain.seed == 'typo'",
+        "rollback_cause != 'typo'",
         "rollback_outcome.verdict != 'typo'",
         "discovery_self.sequencer.mode | default('') == 'typo'",
         "raft_ports_probed.ports | rejectattr('state', 'eq', 'typo')",

@@ -41,23 +41,25 @@ def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_writte
     failure = {"failed": True, "msg": "injected failure"}
     outcome = {"verdict": "healthy", "sentence": ""}
     answers = {"member_config": failure, "handover": {}, "decide": outcome}
-    run = run_with_stubs(tmp_path, [role("rollback", "leave")], hosts, answers)
+    run = run_with_stubs(tmp_path, [role("rollback", "leave", rollback_cause="membership_change")], hosts, answers)
     assert "WARNING: node-1 may start with outdated settings in mode single and follower" in run.shown
     assert {call.host for call in run.calls if call.module == "member_config"} == {"node-1", "node-2"}
     assert {call.host for call in run.calls if call.module == "handover"} == {"node-1", "node-2"}
     assert {call.arguments["trust"] for call in run.calls if call.module == "handover"} == {bool(trust) or is_complete}
 
 
-@pytest.mark.parametrize(("block_time_s", "is_automatic", "timeout"), [(0.1, False, 10), (6, False, 30), (6, True, 0)])
-def test_only_a_requested_rollback_waits_for_the_stores(
-    tmp_path: Path, block_time_s: float, is_automatic: bool, timeout: int
+@pytest.mark.parametrize(
+    ("block_time_s", "cause", "timeout"),
+    [(0.1, "requested", 10), (6, "membership_change", 30), (6, "failed_cutover", 0)],
+)
+def test_a_rollback_waits_for_the_stores_unless_the_cutover_has_failed(
+    tmp_path: Path, block_time_s: float, cause: str, timeout: int
 ) -> None:
-    cutover = {"raft_bootstrap_outcome": {"verdict": "unhealthy"}} if is_automatic else {}
-    hosts, answers = synced_members(leader="node-1", **cutover)
+    hosts, answers = synced_members(leader="node-1")
     hosts["node-1"]["discovery_chain"]["sequencer"]["block_time_s"] = block_time_s
     hosts["node-1"]["discovery_chain"].update(state="single", endpoints={})  # skips the check of the settings
     answers["decide"] = {"heights_at_risk": "WARNING: It lacks block 21."}
-    run = run_with_stubs(tmp_path, [role("rollback", "check")], hosts, answers)
+    run = run_with_stubs(tmp_path, [role("rollback", "check", rollback_cause=cause)], hosts, answers)
     assert {float(call.arguments["store_timeout"]) for call in run.calls if call.module == "node_status_info"} == {
         timeout
     }

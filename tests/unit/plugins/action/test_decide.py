@@ -740,7 +740,7 @@ def test_rollback_is_refused_if_an_unreachable_member_may_be_ahead() -> None:
         r"Cannot roll back\..* Nothing was changed\.", run_decision("check_rollback", hosts, **chain)["msg"]
     )
     # A cluster that this same run created has produced nothing that could be lost.
-    assert run_decision("check_rollback", hosts, **chain, raft_bootstrap_outcome={"verdict": "unhealthy"})["floor"] == 6
+    assert run_decision("check_rollback", hosts, **chain, rollback_cause="failed_cutover")["floor"] == 6
 
 
 def test_host_info_records_the_controllers_time() -> None:

@@ -13,6 +13,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from tests.unit.plugins.action.test_decide import NAMES, RAFT, chain_of, discovered_hosts, members, run_decision, status
 
+REQUESTED = {"ansible_run_tags": ["rollback"], "rollback_cause": "requested"}
 CHAIN = {"raft_members": NAMES[:2], "cluster": {"quorum": 2}}
 
 
@@ -72,7 +73,7 @@ def test_a_requested_rollback_announces_its_target_and_downtime() -> None:
     chain = chain_of(hosts)
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": ""}
-    steps = run_decision("check_rollback", hosts, **chain, ansible_run_tags=["rollback"])["steps"]
+    steps = run_decision("check_rollback", hosts, **chain, **REQUESTED)["steps"]
     assert steps[0].startswith("node-1 will continue as the single sequencer. Expected downtime: 2.0 to ")
     assert run_decision("check_rollback", hosts, **chain)["steps"] == []
 
@@ -119,7 +120,7 @@ def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
     chain = chain_of(hosts)
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": "the DA node hangs"}
-    decision = run_decision("check_rollback", hosts, raft_bootstrap_outcome={"height": 20}, **chain)
+    decision = run_decision("check_rollback", hosts, rollback_cause="failed_cutover", **chain)
     assert (decision.get("floor"), decision.get("behind")) == (20, False), decision
 
 
@@ -167,7 +168,7 @@ def check(
 
 
 def check_after_cutover(*readings: Reading, **more: t.Any) -> dict[str, t.Any]:
-    return check(*readings, raft_bootstrap_outcome={"verdict": "unhealthy"}, **more)
+    return check(*readings, rollback_cause="failed_cutover", **more)
 
 
 def stranded(blocks: str, heights: str = "these heights") -> dict[str, str]:
@@ -402,7 +403,7 @@ def test_an_orphaned_block_on_the_target_is_refused_if_the_operator_has_a_choice
         history = {"lowest": 1, "highest": 20, "forks": [fork] if index < orphaned else []}
         reading = running(20, 20, history=history, leader=has_leader and not index)
         host.update(rollback_status=reading, evnode_rollback_trust=trust)
-    decision = run_decision("check_rollback", hosts, **chain, ansible_run_tags=["rollback"])
+    decision = run_decision("check_rollback", hosts, **chain, **REQUESTED)
     text = decision["msg"] if is_refused else decision["steps"][-1]
     assert "node-1 has an orphaned block at height 7" in text
     assert ("evnode_rebuild=node-1" in text) is is_refused
