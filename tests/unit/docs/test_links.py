@@ -109,6 +109,13 @@ def test_references_in_code_and_configuration_resolve() -> None:
     assert sorted(item for item in references if not resolves(item[1], CHECKOUT / "README.md")) == []
 
 
+def test_the_files_that_the_architecture_page_names_exist() -> None:
+    paths = re.findall(r"`((?:_\w+|roles|playbooks)/[\w/.]+)`", TEXTS[DOCS / "design" / "architecture.md"])
+    roots = (CHECKOUT, CHECKOUT / "plugins" / "module_utils", CHECKOUT / "plugins" / "plugin_utils")
+    assert "_handover/host.py" in paths
+    assert [path for path in paths if not any((root / path).exists() for root in roots)] == []
+
+
 def test_make_targets_exist() -> None:
     targets = set(re.findall(r"^([a-z][\w-]*):", (CHECKOUT / "Makefile").read_text(encoding="utf-8"), re.MULTILINE))
     named = {name for text in TEXTS.values() for name in re.findall(r"(?:`|^ *)make ([a-z-]+)", text, re.MULTILINE)}
