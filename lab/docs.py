@@ -2,10 +2,12 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Generate the tables of checks, settings and actions from their declarations. ``--check`` only compares."""
+"""Generate the tables of checks, health findings, settings and actions. ``--check`` only compares."""
 
 from __future__ import annotations
 
+import ast
+import inspect
 import json
 import re
 import sys
@@ -14,8 +16,8 @@ from pathlib import Path
 from typing import Any
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, RULES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import catalog, verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import da as da_health
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import preflight
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.actions import ACTIONS, Absence
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.rules import RULES as SETTING_RULES
@@ -58,6 +60,24 @@ def checks() -> Iterator[str]:
     yield "\n"
 
 
+def health_findings() -> Iterator[str]:
+    """Yield a table with a row for each docstring in the catalog, which describes the declarations above it."""
+    yield "\n| ID | Severity | Meaning |\n|---|---|---|\n"
+    row: list[catalog.HealthRule] = []
+    for statement in ast.parse(inspect.getsource(catalog)).body:
+        match statement:
+            case ast.Assign(targets=[ast.Name(id=name)]):
+                if isinstance(rule := getattr(catalog, name), catalog.HealthRule):
+                    row.append(rule)
+            case ast.Expr(value=ast.Constant(value=str(meaning))) if row:
+                ids, severity = ", ".join(f"`{rule.id}`" for rule in row), row[0].severities[0]
+                assert all(rule.severities[0] == severity for rule in row), f"{ids} share a row, but not a severity"
+                yield f"| {ids} | {severity} | {' '.join(meaning.split())} |\n"
+                row = []
+    assert not row, f"{row[0].id} has no docstring"
+    yield "\n"
+
+
 def settings() -> Iterator[str]:
     """Yield a table of all settings with their defaults."""
     yield "\n| Setting | Default | Description |\n|---|---|---|\n"
@@ -92,7 +112,12 @@ def _markdown(description: Any) -> str:
     return re.sub(r"\b[CVO]\((?:main:)?([^)]*)\)", r"`\1`", " ".join(text.split())).replace("|", r"\|")
 
 
-PAGES = {"reference/checks.md": checks, "reference/settings.md": settings, "reference/playbooks.md": actions}
+PAGES = {
+    "reference/checks.md": checks,
+    "reference/status.md": health_findings,
+    "reference/settings.md": settings,
+    "reference/playbooks.md": actions,
+}
 
 
 def main() -> None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import Finding
-from .in_sync import ABANDONED_BLOCK
+from . import catalog
 
 
 def describe_manual_repair(name: str, height: int) -> str:
@@ -28,4 +28,4 @@ def find_abandoned_block(name: str, status: Status, severity: str) -> Finding | 
     message = (
         f"{name} cannot {work}: its execution client has an abandoned block {client['height']}, and cannot replace it."
     )
-    return Finding(ABANDONED_BLOCK.id, severity, name, message, describe_manual_repair(name, client["height"]))
+    return catalog.ABANDONED_BLOCK(name, message, describe_manual_repair(name, client["height"]), severity=severity)

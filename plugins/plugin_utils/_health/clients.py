@@ -21,10 +21,8 @@ from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports
+from . import catalog
 from .installed import lacks_proxy
-
-NOT_ROUTED = "clients-not-routed"
-_PROXY, _EXPOSED, _PEERS = "client-proxy", "client-proxy-exposed", "execution-peers"
 
 
 def proxies_of(statuses: Mapping[str, Status]) -> dict[str, ProxyStatus]:
@@ -49,9 +47,7 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     for name, status in statuses.items():
         if why := status["reasons"].get("clients") or status["reasons"].get("reach"):
             message = f"Its client proxy and its connections to other members could not be checked: {why}."
-            yield Finding(
-                "client-path-unknown", DEGRADED, name, message, f"Run {typed_command('status')}", command="status"
-            )
+            yield catalog.CLIENT_PATH_UNKNOWN(name, message)
     yield from _check_proxies(run, proxies, members, running, producer)
     # A new host refuses connections until it has its proxy.
     routed = [name for name in running if name in proxies or statuses[name]["mode"] != Mode.FOLLOWER]
@@ -72,7 +68,7 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
                 f"No port was found that the client proxy may intercept, so use a load balancer ({MANUAL}). "
                 f"For the reason, run {typed_command(command)}"
             )
-        yield Finding(NOT_ROUTED, NOTICE, ALL, FOLLOW_THE_LEADER, remedy, command=command)
+        yield catalog.CLIENTS_NOT_ROUTED(ALL, FOLLOW_THE_LEADER, remedy, command=command)
 
 
 def _check_proxies(
@@ -82,50 +78,43 @@ def _check_proxies(
     running: t.Sequence[str],
     producer: str | None,
 ) -> Iterator[Finding]:
-    remedy = f"Run {typed_command('repair')}"
     for name, proxy in proxies.items():
         if proxy["error"]:
             message = f"Its client proxy is not working: {proxy['error']}."
             if name == producer:
                 message += " It produces the blocks, so the clients of the other members can fail too."
-            yield Finding(_PROXY, DEGRADED, name, message, f"{remedy}{_describe_start(run, name)}", command="repair")
+            remedy = f"Run {typed_command('repair')}{_describe_start(run, name)}"
+            yield catalog.CLIENT_PROXY(name, message, remedy, command="repair")
         elif unknown := [member for member in members if member not in proxy["unreached"]]:
-            yield Finding(
-                _PROXY,
-                DEGRADED,
-                name,
-                f"Its client proxy does not know {', '.join(unknown)}.",
-                remedy,
-                command="repair",
-            )
+            yield catalog.CLIENT_PROXY(name, f"Its client proxy does not know {', '.join(unknown)}.")
         elif proxy["moved"] and name in running:
             message = (
                 f"Its TCP port {', '.join(map(str, proxy['moved']))} no longer listens on the addresses that the "
                 "client proxy intercepts. The proxy may expose the port, or let clients reach a follower."
             )
-            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="repair")
+            yield catalog.CLIENT_PROXY(name, message)
     if outdated := [name for name, proxy in proxies.items() if proxy["is_outdated"]]:
         message = (
             f"The client proxy of {', '.join(outdated)} is from version 1.1.0. Programs and containers on a member, "
             "such as nginx, bypass it."
         )
-        yield Finding("client-proxy-outdated", NOTICE, ALL, message, remedy, command="repair")
+        yield catalog.CLIENT_PROXY_OUTDATED(ALL, message)
     if exposed := [name for name, proxy in proxies.items() if proxy["has_open_cli"]]:
         message = (
             f"The client proxy of {', '.join(exposed)} is from version 1.2.0. Every local account can change its "
             "access lists, and read its key for loopback ports if it has one."
         )
-        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="repair")
+        yield catalog.CLIENT_PROXY_EXPOSED(ALL, message)
     elif admitting := [name for name, proxy in proxies.items() if proxy["admits_old_key"]]:
         message = (
             f"The client proxy of {', '.join(admitting)} still admits keys of version 1.2.0, which every local "
             "account could read."
         )
-        yield Finding(_EXPOSED, NOTICE, ALL, message, remedy, command="repair")
+        yield catalog.CLIENT_PROXY_EXPOSED(ALL, message)
     for name in members if proxies else ():
         if name not in proxies:
             message = f"{name} has no client proxy, unlike other members. Its clients do not reach the leader."
-            yield Finding(_PROXY, DEGRADED, name, message, remedy, command="repair")
+            yield catalog.CLIENT_PROXY(name, message)
 
 
 def _describe_start(run: Run, name: str) -> str:
@@ -157,13 +146,13 @@ def _check_routes(
                 f"Check that its {service} listens there, and that the firewalls admit the members without a limit on "
                 f"connections per source. If you have replaced a member, run {typed_command('repair')}"
             )
-            yield Finding(_PROXY, DEGRADED, target, message, remedy, command="repair")
+            yield catalog.CLIENT_PROXY(target, message, remedy, command="repair")
     for name, proxy in proxies.items():
         if producer and proxy["unreached"].get(producer) == [] and list(proxy["leaders"]) != [producer]:
             targets = " and ".join(proxy["leaders"]) or "no member"
             message = f"Its client proxy sends requests to {targets}, but {producer} produces the blocks."
             remedy = f"Unless the leader has just changed, check /leader on port {proxy['watch_port']} of each member."
-            yield Finding(_PROXY, DEGRADED, name, message, remedy)
+            yield catalog.CLIENT_PROXY(name, message, remedy)
 
 
 def _check_loopback_ports(run: Run, statuses: Mapping[str, Status], members: t.Sequence[str]) -> Iterator[Finding]:
@@ -182,7 +171,7 @@ def _check_loopback_ports(run: Run, statuses: Mapping[str, Status], members: t.S
         setting = format_port_setting(intercepted | unrouted)
         remedy = f"Add '{setting}' to the inventory, without a port that takes no transactions. {remedy}"
     severity = NOTICE if chosen and not chosen & unrouted else DEGRADED
-    yield Finding("client-port-not-routed", severity, ALL, message, remedy, command="repair")
+    yield catalog.CLIENT_PORT_NOT_ROUTED(ALL, message, remedy, severity=severity, command="repair")
 
 
 def _list_loopback_ports(status: Status) -> set[int]:
@@ -219,7 +208,7 @@ def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]
         message = (
             f"Its execution client is not a peer of {', '.join(others)}, so transactions may not reach the leader."
         )
-        yield Finding(_PEERS, DEGRADED, name, message, remedy, command=command)
+        yield catalog.EXECUTION_PEERS(name, message, remedy, command=command)
 
 
 def are_connected(peers: Mapping[str, PeerStatus], one: str, other: str) -> bool:

@@ -14,12 +14,10 @@ from ...module_utils._types.status import Status
 from .._config.changes import config_states, override_errors
 from .._config.compare import ConfigState
 from .._config.sources import read_errors
-from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
-from .._findings.typed_command import typed_command
+from .._findings.finding import ALL, Finding
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
-
-RESTART_PENDING = "restart-pending"
+from . import catalog
 
 
 def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
@@ -30,22 +28,19 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     errors = override_errors(run)
     states = config_states(run, is_invalid=bool(errors), addresses=_raft_addresses(members))
     states = {name: state for name, state in states.items() if name in members}
-    restart = f"Run {typed_command('restart')}"
     is_status = "status" in run.tags.selected
     # A member that was down during a change differs from the others. A change that no member has is only pending.
     is_partly_applied = any(not state["changes"] for state in states.values())
     for name, state in states.items():
         changes = "; ".join(state["changes"])
         if changes and is_partly_applied and name == producer:  # as after every run without tags
-            yield Finding(
-                RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {changes}.", restart, command="restart"
-            )
+            yield catalog.RESTART_PENDING(name, f"{name} needs a restart: {changes}.")
         elif changes and is_partly_applied:
             message = f"{name} lacks changes from the inventory, while other members are up to date: {changes}."
-            yield Finding("config-outdated", DEGRADED, name, message, restart, command="restart")
+            yield catalog.CONFIG_OUTDATED(name, message)
         elif changes and is_status:
             message = f"Changes from the inventory are not applied yet: {changes}."
-            yield Finding("config-not-applied", NOTICE, name, message, restart, command="restart")
+            yield catalog.CONFIG_NOT_APPLIED(name, message)
     for name, status in members.items():
         state_of_leader = states.get(name) if name == producer else None
         # A leader can keep its Raft timeouts and peers until it exits, which it does when it loses the leadership.
@@ -53,24 +48,22 @@ def config_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             state_of_leader["restart_optional"] or (is_partly_applied and state_of_leader["changes"])
         ):
             continue
-        yield from _pending_restart(name, status, states.get(name), restart)
+        yield from _pending_restart(name, status, states.get(name))
     if not is_status:
         return
     for name, state in states.items():
-        yield from (Finding("config-drift", NOTICE, name, sentence, "") for sentence in state["drift"])
-    yield from (Finding("config-invalid", NOTICE, ALL, error, "") for error in errors)
+        yield from (catalog.CONFIG_DRIFT(name, sentence) for sentence in state["drift"])
+    yield from (catalog.CONFIG_INVALID(ALL, error) for error in errors)
     for name, why in read_errors(run).items():
-        yield Finding("config-unread", NOTICE, name, f"Its configuration could not be checked for drift: {why}", "")
+        yield catalog.CONFIG_UNREAD(name, f"Its configuration could not be checked for drift: {why}")
 
 
-def _pending_restart(name: str, status: Status, state: ConfigState | None, remedy: str) -> Iterator[Finding]:
+def _pending_restart(name: str, status: Status, state: ConfigState | None) -> Iterator[Finding]:
     profile = status.get("profile")
     why = state["restart_reason"] if state else profile["restart"] if profile else None
     if why and status["unit_active"]:
         optional = " This is not urgent." if state and state["restart_optional"] else ""
-        yield Finding(
-            RESTART_PENDING, NOTICE, name, f"{name} needs a restart: {why}.{optional}", remedy, command="restart"
-        )
+        yield catalog.RESTART_PENDING(name, f"{name} needs a restart: {why}.{optional}")
 
 
 def _raft_addresses(members: Mapping[str, Status]) -> dict[str, str]:

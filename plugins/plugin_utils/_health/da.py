@@ -25,6 +25,7 @@ from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
 from .._run.running_nodes import settings_of
+from . import catalog
 from .da_access import DA_ACCESS, MANUAL, access_problem
 
 # For a node that lacks the blocks whose times would give the lag. On a fast chain, as many seconds of blocks.
@@ -228,18 +229,17 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             if result.severity == WARN:
                 is_harmless = result.id == DA_INCLUDED_BEHIND.id and not prunes_blocks(settings)
                 severity = NOTICE if is_harmless else DEGRADED
-                yield Finding(
-                    result.id, severity, name, result.message, as_sentence(result.remedy), command=result.command
-                )
+                rule, remedy = catalog.BY_ID[result.id], as_sentence(result.remedy)
+                yield rule(name, result.message, remedy, severity=severity, command=result.command)
         da = status["da"]
         if status["raft"] and da and da.get("is_advancing") and is_inclusion_behind(da, settings):
-            yield Finding("da-catching-up", NOTICE, name, f"Its {describe_inclusion_lag(da)}, and rising.", "")
+            yield catalog.DA_CATCHING_UP(name, f"Its {describe_inclusion_lag(da)}, and rising.")
         if status["raft"] and da and da.get("is_reading_gap") and is_inclusion_behind(da, settings):
             message = (
                 f"Its {describe_inclusion_lag(da)}. It may still be reading the DA heights that passed while it was "
                 "stopped."
             )
-            yield Finding("da-catching-up", NOTICE, name, message, "Wait, because a restart makes it begin again.")
+            yield catalog.DA_CATCHING_UP(name, message, "Wait, because a restart makes it begin again.")
         if status["raft"] and da and da["included"] and not is_inclusion_behind(da, settings):
             caught_up.append(name)
     if pinned := [name for name in caught_up if _overrides(run, name).get("da.start_height")]:
@@ -248,4 +248,4 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
             "every restart, instead of from its recorded position, and freezes once the DA node has pruned it."
         )
         remedy = f"Remove it from evnode_config_overrides, and run {typed_command('restart')}"
-        yield Finding("da-start-height-set", NOTICE, ALL, message, remedy, command="restart")
+        yield catalog.DA_START_HEIGHT_SET(ALL, message, remedy, command="restart")

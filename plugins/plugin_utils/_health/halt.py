@@ -10,11 +10,10 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.status import Status
-from .._findings.finding import ALL, DEGRADED, DOWN, Finding
+from .._findings.finding import ALL, Finding
 from .._run.halt import confirmed_command
 from .._run.running_nodes import profiles_of
-
-HALTED, PARTLY_HALTED = "halted", "partly-halted"
+from . import catalog
 
 
 def find_halt(statuses: Mapping[str, Status], members: Sequence[str]) -> Finding | None:
@@ -30,9 +29,9 @@ def find_halt(statuses: Mapping[str, Status], members: Sequence[str]) -> Finding
             "stop or a reboot."
         )
         remedy = f"To end it, run {resume_command} (or, to stop all members, {halt_command})"
-        return Finding(PARTLY_HALTED, DEGRADED, ALL, message, remedy, command="resume")
+        return catalog.PARTLY_HALTED(ALL, message, remedy, command="resume")
     height = max(filter(None, (halt["height"] for halt in halts.values())), default=None)
     message = f"The chain was halted after block {height}." if height else "The chain was halted."
     if missed := [name for name in members if name not in (stopped if name in statuses else recorded)]:
         message += f" {', '.join(missed)} missed the halt, but cannot form a quorum."
-    return Finding(HALTED, DOWN, ALL, message, f"To end the halt, run {resume_command}", command="resume")
+    return catalog.HALTED(ALL, message, f"To end the halt, run {resume_command}", command="resume")

@@ -24,16 +24,16 @@ from .._run.registered import Result
 from .._run.results import UnreadableHost, failure_of
 from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import block_age_s, height_of, profiles_of, settings_of
+from . import catalog
 from . import table as status_table
 from .clients import client_reasons
-from .config import RESTART_PENDING, config_reasons
-from .da import DA_UNREAD, health_reasons
-from .halt import HALTED, find_halt
-from .in_sync import ABANDONED_BLOCK, CRASH_LOOP, DISK_FULL, MEMBER_SILENT, STOPPED
+from .config import config_reasons
+from .da import health_reasons
+from .halt import find_halt
 from .installed import installed_reasons
 from .member import member_problem, other_hosts
 from .pending_limit import explain_pause
-from .production import SPLIT_BRAIN, STRANDED, UNKNOWN, WRONG_UNIT, Hosts, Production, find_other_units, production
+from .production import Hosts, Production, find_other_units, production
 from .protections import protection_reasons
 from .reach import answer_reasons, build_successor_rule, port_reasons
 from .remedies import adapt_remedy
@@ -42,7 +42,6 @@ from .run_lock import lock_reasons, unfinished_reasons
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
 _LOW_BYTES = 2 << 30
-BACKUP_JOBS = "backup-jobs"
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
 
@@ -67,7 +66,7 @@ def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | N
         if status["history"] and (forks := status["history"]["forks"]):
             message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
             remedy = f"For details, run {typed_command('verify')}"
-            yield Finding("second-history", DEGRADED, name, message, remedy, command="verify")
+            yield catalog.SECOND_HISTORY(name, message, remedy, command="verify")
 
 
 def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
@@ -76,26 +75,26 @@ def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) 
     if chain and chain["state"] == "cluster" and producer and not is_cluster:
         message = "The backup playbook needs a cluster, and a rollback can change the path of the block store."
         remedy = f"Update the backup jobs of {producer}. See docs/migrate/rollback.md#after-the-rollback."
-        yield Finding(BACKUP_JOBS, NOTICE, ALL, message, remedy)
+        yield catalog.BACKUP_JOBS(ALL, message, remedy)
     elif chain and chain["state"] == "single" and is_cluster:
         path = run.sequencer_profile["db_path"]
         message = f"{path} is now a symlink, so a backup of it contains no blocks."
-        yield Finding(BACKUP_JOBS, NOTICE, ALL, message, f"Add {path}.store to your backup jobs.")
+        yield catalog.BACKUP_JOBS(ALL, message, f"Add {path}.store to your backup jobs.")
 
 
-def outdated_inventory(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+def outdated_inventory(run: Run, hosts: Hosts) -> Iterator[Finding]:
     """The run that has rolled back has the edit in its summary."""
-    recorded = None if run.result(Result.ROLLBACK_OUTCOME) else _find_recorded_sequencer(run, statuses)
+    recorded = None if run.result(Result.ROLLBACK_OUTCOME) else hosts.recorded_sequencer
     if recorded:
         message = f"A rollback has made {recorded} the single sequencer, but the inventory names another host."
         edit = describe_inventory_edit(run.inventory_sequencer, recorded)
-        yield Finding("inventory-outdated", NOTICE, ALL, message, f"Update the inventory: {edit} or remove it.")
+        yield catalog.INVENTORY_OUTDATED(ALL, message, f"Update the inventory: {edit} or remove it.")
 
 
 def unknown_settings(run: Run, _statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     for name in run.settings.unknown:
         message = f"{name} is in the inventory, but is not a setting of this collection, so it is ignored."
-        yield Finding("unknown-setting", NOTICE, ALL, message, "Correct its name, or remove it.")
+        yield catalog.UNKNOWN_SETTING(ALL, message)
 
 
 def low_disks(_run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
@@ -104,13 +103,13 @@ def low_disks(_run: Run, statuses: Mapping[str, Status], _producer: str | None) 
         disk = status.get("disk")
         if disk and status["height"] and not status["crashes"] and disk["free"] < min(_LOW_BYTES, disk["total"] / 20):
             message = f"The disk with {disk['path']} has only {disk['free'] >> 20} MiB free."
-            yield Finding(DISK_FULL, DEGRADED, name, message, "Free space or enlarge that disk, before the node fails.")
+            yield catalog.DISK_FULL(name, message, "Free space or enlarge that disk, before the node fails.")
 
 
 def short_retention(_run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     for status in statuses.values():
         if status["mode"] == Mode.RAFT and (found := check_retention(settings_of(status.get("profile")))):
-            yield Finding(found.id, DEGRADED, found.member, found.message, as_sentence(found.remedy))
+            yield catalog.PRUNING_TOO_SHORT(found.member, found.message, as_sentence(found.remedy))
             return
 
 
@@ -125,13 +124,11 @@ def differing_binaries(_run: Run, statuses: Mapping[str, Status], _producer: str
         listed = ", ".join(f"{name} has {checksum[:12]}" for name, checksum in checksums.items())
         message = f"The node binary differs between the members (SHA-256: {listed}), and any of them can lead."
         remedy = f"To install the same one on all, run {typed_command('restart', evnode_program='FILE')}"
-        yield Finding("binary-differs", NOTICE, ALL, message, remedy, command="restart")
+        yield catalog.BINARY_DIFFERS(ALL, message, remedy, command="restart")
 
 
 SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
-    backup_jobs,
-    outdated_inventory,
     unknown_settings,
     low_disks,
     short_retention,
@@ -162,18 +159,15 @@ def read_hosts(run: Run) -> Hosts:
             # A host that discovery could not reach is skipped, to save another timeout.
             failure = failure_of(run.results.discovered[name] if result.get("skipped") else result)
             unread[name] = failure if failure and failure.reason else UnreadableHost("no answer")
-    members = raft_members(run, profiles_of(statuses))
+    profiles = profiles_of(statuses)
+    members = raft_members(run, profiles)
     if not members and any(status["mode"] in (Mode.RAFT, Mode.LOST) for status in statuses.values()):
         members = run.names  # no host has its Raft configuration any more
-    sequencer = _find_recorded_sequencer(run, statuses) or run.sequencer
-    return Hosts(statuses, run.results.earlier_statuses(Result.VERIFICATION_HEALTH), unread, sequencer, members)
-
-
-def _find_recorded_sequencer(run: Run, statuses: Mapping[str, Status]) -> str | None:
-    """The playbook status runs no discovery, and another run may have rolled back since its own."""
-    profiles = profiles_of(statuses)
+    # The playbook status runs no discovery, and another run may have rolled back since its own.
     hosts = hosts_from({name: profiles.get(name) for name in run.names})
-    return find_recorded_sequencer(hosts, run.ids, run.inventory_sequencer)
+    recorded = find_recorded_sequencer(hosts, run.ids, run.inventory_sequencer)
+    earlier = run.results.earlier_statuses(Result.VERIFICATION_HEALTH)
+    return Hosts(statuses, earlier, unread, recorded or run.sequencer, members, recorded)
 
 
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
@@ -193,7 +187,7 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
     if blocks.is_running and blocks.members:
         spare = f"{tolerance} more may fail" if tolerance else "no further failure is tolerated"
-        is_unknown = any(finding.id == "no-sudo" for finding in findings)
+        is_unknown = any(finding.id == catalog.NO_SUDO.id for finding in findings)
         ending = "known to be in sync" if is_unknown else f"in sync, and {spare}"
         sentences.append(f"{len(in_sync)} of {len(blocks.members)} members are {ending}.")
     if state != HEALTHY:
@@ -230,13 +224,14 @@ def _collect_findings(
 ) -> list[Finding]:
     """Return all findings, worst first, without those that only follow from another."""
     halt = find_halt(hosts.statuses, blocks.members)
-    has_producer = blocks.is_running or any(entry.id == SPLIT_BRAIN for entry in blocks.findings)
-    if halt and halt.id == HALTED and not has_producer:
+    causes = {entry.id for entry in blocks.findings}
+    has_producer = blocks.is_running or catalog.SPLIT_BRAIN.id in causes
+    if halt and halt.id == catalog.HALTED.id and not has_producer:
         return [halt, *(problem for name, problem in problems.items() if problem and name in hosts.unread)]
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
-    is_leaderless = any(entry.id in ("no-quorum", "no-leader") for entry in blocks.findings)
+    is_leaderless = catalog.NO_QUORUM.id in causes or catalog.NO_LEADER.id in causes
     # While blocks are stranded, the guards kill one leader after another.
-    consequences = (MEMBER_SILENT.id, STOPPED) if any(entry.id == STRANDED for entry in blocks.findings) else ()
+    consequences = (catalog.MEMBER_SILENT.id, catalog.MEMBER_STOPPED.id) if catalog.BLOCKS_STRANDED.id in causes else ()
     findings = [
         *blocks.findings,
         *([halt] if halt else []),
@@ -245,25 +240,27 @@ def _collect_findings(
             for name, problem in problems.items()
             if problem
             and problem.id not in consequences
-            and not (problem.id == STOPPED and hosts.statuses[name].get("halt"))
+            and not (problem.id == catalog.MEMBER_STOPPED.id and hosts.statuses[name].get("halt"))
             and not (is_leaderless and _waits_for_leader(problem, hosts.statuses.get(name)))
         ),
         *other_hosts(hosts, blocks.members, blocks.producer, typed_command()),
+        *backup_jobs(run, hosts.statuses, blocks.producer),
+        *outdated_inventory(run, hosts),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
     findings = list(explain_pause(run, hosts.statuses, findings))
     findings = [adapt_remedy(run, hosts, each) for each in findings if not _follows_from_crashes(each, problems)]
     if find_other_units(hosts.statuses):
-        findings = [finding for finding in findings if finding.id in (WRONG_UNIT, "unknown-setting")]
+        findings = [each for each in findings if each.id in (catalog.WRONG_UNIT.id, catalog.UNKNOWN_SETTING.id)]
     return sorted(findings, key=lambda finding: list(_LABELS).index(finding.severity))
 
 
 def _follows_from_crashes(finding: Finding, problems: Mapping[str, Finding | None]) -> bool:
     """A node that keeps crashing can exit or start between two queries of one reading."""
     problem = problems.get(finding.member)
-    if not problem or problem.id not in (CRASH_LOOP.id, ABANDONED_BLOCK.id):
+    if not problem or problem.id not in (catalog.CRASH_LOOP.id, catalog.ABANDONED_BLOCK.id):
         return False
-    return finding.id in (DA_UNREAD.id, RESTART_PENDING)
+    return finding.id in (catalog.DA_UNREAD.id, catalog.RESTART_PENDING.id)
 
 
 def _member_rows(run: Run, hosts: Hosts, reasons: Sequence[Reason]) -> list[StatusRow]:
@@ -271,19 +268,19 @@ def _member_rows(run: Run, hosts: Hosts, reasons: Sequence[Reason]) -> list[Stat
     for row in rows:
         own = [entry for entry in reasons if entry["member"] == row["member"]]
         row["trouble"] = [entry["message"] for entry in own]
-        row["restart_pending"] = any(entry["id"] == RESTART_PENDING for entry in own)
+        row["restart_pending"] = any(entry["id"] == catalog.RESTART_PENDING.id for entry in own)
     return rows
 
 
 def _waits_for_leader(problem: Finding, status: Status | None) -> bool:
-    return problem.id == MEMBER_SILENT.id and status is not None and status["raft_index"] is not None
+    return problem.id == catalog.MEMBER_SILENT.id and status is not None and status["raft_index"] is not None
 
 
 def _describe_production(blocks: Production, newest: Status | None, *, was_down: bool) -> str:
     causes = {entry.id for entry in blocks.findings}
-    if SPLIT_BRAIN in causes:
+    if catalog.SPLIT_BRAIN.id in causes:
         return "More than one node produces blocks (split brain)."
-    if causes & {UNKNOWN, WRONG_UNIT}:
+    if causes & {catalog.PRODUCTION_UNKNOWN.id, catalog.WRONG_UNIT.id}:
         return "It is unknown whether blocks are being produced."
     height, age_s = (newest["height"], block_age_s(newest)) if newest else (None, None)
     block = f"height {height}" + ("" if age_s is None else f", {max(age_s, 0):.0f} s old")

@@ -17,16 +17,16 @@ from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._config.pruning import prunes_blocks
-from .._findings.finding import BLOCK, DEGRADED, OK, Finding, declare_rule
+from .._findings.finding import BLOCK, OK, Finding, declare_rule
 from .._findings.typed_command import typed_command
 from .._run.maintenance import resume_command
 from .._run.running_nodes import block_age_s, block_times, height_of, settings_of
+from . import catalog
+from .catalog import CHECK_JOURNAL, HealthRule
 
 # A block that was produced this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
 REPLACE_HINT = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
-CHECK_JOURNAL = "Check the node's journal on that host."
-STOPPED, MAINTENANCE, DISK_FULL = "member-stopped", "maintenance", "disk-full"
 _FULL_BYTES = 64 << 20
 # By the texts in which ev-node, Go and the kernel report each cause.
 _REMEDIES = (
@@ -158,8 +158,10 @@ def why_not_in_sync(name: str, status: Status, tip: Tip) -> Finding | None:
     )
 
 
-def _finding(identity: str, name: str, found: str, message: str, remedy: str, command: str | None = None) -> Finding:
-    return Finding(identity, DEGRADED, name, message, remedy, "a member in sync", found, command=command)
+def _finding(
+    rule: HealthRule, name: str, found: str, message: str, remedy: str = "", command: str | None = None
+) -> Finding:
+    return rule(name, message, remedy, command=command)._replace(expected="a member in sync", found=found)
 
 
 def rebuild_command(name: str, status: Status) -> str:
@@ -172,14 +174,7 @@ def rebuild_command(name: str, status: Status) -> str:
 
 def not_joined(name: str) -> Finding:
     message = f"{name} is a member of the Raft cluster, but is not configured to run in it."
-    return _finding(
-        NOT_JOINED.id,
-        name,
-        "does not run as a Raft member",
-        message,
-        f"Run {typed_command('repair')}",
-        command="repair",
-    )
+    return _finding(catalog.NOT_JOINED, name, "does not run as a Raft member", message)
 
 
 def _abandoned_block(name: str, status: Status, tip: Tip) -> Finding | None:
@@ -191,21 +186,19 @@ def _abandoned_block(name: str, status: Status, tip: Tip) -> Finding | None:
         "rejects the cluster's."
     )
     remedy = f"To remove that block, run {typed_command('restart', evnode_restart=name)}"
-    return _finding(
-        ABANDONED_BLOCK.id, name, "its execution client has an abandoned block", message, remedy, command="restart"
-    )
+    found = "its execution client has an abandoned block"
+    return _finding(catalog.ABANDONED_BLOCK, name, found, message, remedy, command="restart")
 
 
 def _unit_problem(name: str, status: Status) -> Finding | None:
     rebuild = rebuild_command(name, status)
     if status.get("is_rebuilding"):
         message = f"{name} is out of the cluster, because its rebuild has not finished."
-        return _finding(
-            NOT_JOINED.id, name, "is being rebuilt", message, f"To finish it, run {rebuild}", command="rebuild"
-        )
+        remedy = f"To finish it, run {rebuild}"
+        return _finding(catalog.NOT_JOINED, name, "is being rebuilt", message, remedy, command="rebuild")
     if status["mode"] == Mode.ABSENT:
         message = f"{name} is a member of the Raft cluster, but its host has no node."
-        return _finding(NOT_JOINED.id, name, "has no node", message, REPLACE_HINT)
+        return _finding(catalog.NOT_JOINED, name, "has no node", message, REPLACE_HINT)
     if status["mode"] not in (Mode.RAFT, None) or status["raft"] is False:
         return not_joined(name)
     if "maintenance" in status and status["maintenance"]["is_on"] and not status["unit_active"]:
@@ -216,41 +209,29 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
         remedy = (
             f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command('repair')}"
         )
-        return _finding(DISK_FULL, name, "its disk is full", message, remedy, command="repair")
+        return _finding(catalog.DISK_FULL, name, "its disk is full", message, remedy, command="repair")
     if cause := status["reasons"].get("start"):
+        message = f"{name} cannot start: {cause.rstrip('.')}."
         remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
-        return _finding(
-            "cannot-start",
-            name,
-            "cannot start",
-            f"{name} cannot start: {cause.rstrip('.')}.",
-            remedy,
-            command="rebuild",
-        )
+        return _finding(catalog.CANNOT_START, name, "cannot start", message, remedy, command="rebuild")
     if status["crashes"]:
         message = f"{name} is in a crash loop: its node has crashed {status['crashes']} times in a row."
-        remedy, command = _remedy_for_error(status) or (
-            f"{CHECK_JOURNAL} If its data is damaged, run {rebuild}",
-            "rebuild",
-        )
+        fallback = f"{CHECK_JOURNAL} If its data is damaged, run {rebuild}"
+        remedy, command = _remedy_for_error(status) or (fallback, "rebuild")
         message += quote_last_error(status)
-        see = "(see docs/troubleshoot/outage.md#crash-loop)"
-        return _finding(CRASH_LOOP.id, name, "in a crash loop", message, f"{remedy.rstrip('.')} {see}", command=command)
+        remedy = f"{remedy.rstrip('.')} (see docs/troubleshoot/outage.md#crash-loop)"
+        return _finding(catalog.CRASH_LOOP, name, "in a crash loop", message, remedy, command=command)
     if status["unit_active"] is False:
         advice, command = _remedy_for_error(status) or (CHECK_JOURNAL, None)
-        message, remedy = (
-            f"{name} is stopped.{quote_last_error(status)}",
-            f"{advice} To start it, run {typed_command('repair')}",
-        )
-        return _finding(STOPPED, name, NOT_RESPONDING, message, remedy, command=command or "repair")
+        message = f"{name} is stopped.{quote_last_error(status)}"
+        remedy = f"{advice} To start it, run {typed_command('repair')}"
+        return _finding(catalog.MEMBER_STOPPED, name, NOT_RESPONDING, message, remedy, command=command or "repair")
     return None
 
 
 def maintenance_finding(name: str) -> Finding:
-    remedy = f"To end it, run {resume_command(name)}"
-    return _finding(
-        MAINTENANCE, name, "in maintenance", f"{name} is stopped for maintenance.", remedy, command="resume"
-    )
+    message, remedy = f"{name} is stopped for maintenance.", f"To end it, run {resume_command(name)}"
+    return _finding(catalog.MAINTENANCE, name, "in maintenance", message, remedy, command="resume")
 
 
 def quote_last_error(status: Status) -> str:
@@ -282,26 +263,26 @@ def _node_problem(name: str, status: Status, tip: Tip) -> Finding | None:
     client, stored = status["execution"], status["stored_height"] or tip.height
     if client and stored - client["height"] > tip.max_lag and status.get("is_replaying"):
         message = f"{name} is replaying blocks to its execution client, which is at {client['height']} of {stored}."
-        return _finding("execution-replaying", name, "replaying blocks", message, "Wait, and do not restart it.")
+        return _finding(catalog.EXECUTION_REPLAYING, name, "replaying blocks", message)
     if height is None and index is not None:
         message = f"{name} is running, but has not found a leader yet."
-        return _finding(MEMBER_SILENT.id, name, NOT_RESPONDING, message, check_port)
+        return _finding(catalog.MEMBER_SILENT, name, NOT_RESPONDING, message, check_port)
     if height is None or status["raft"] is None:
         message = f"{name} does not respond: {errors.get('height') or errors.get('raft', 'no answer')}."
         message += quote_last_error(status)
-        return _finding(MEMBER_SILENT.id, name, NOT_RESPONDING, message, CHECK_JOURNAL)
+        return _finding(catalog.MEMBER_SILENT, name, NOT_RESPONDING, message, CHECK_JOURNAL)
     if index is None:
         cause = f": {errors['raft_index']}" if "raft_index" in errors else ""
         message = f"{name} does not respond on its Raft port, so it does not count towards the quorum{cause}."
-        return _finding(RAFT_SILENT.id, name, NOT_RESPONDING, message, CHECK_JOURNAL)
+        return _finding(catalog.RAFT_SILENT, name, NOT_RESPONDING, message)
     if tip.height - height > tip.max_lag:
         message = f"{name} is {tip.height - height} blocks behind."
         remedy = f"If it does not catch up: {CHECK_JOURNAL.lower()}"
-        return _finding(FOLLOWER_LAGS.id, name, f"height {height} of {tip.height}", message, remedy)
+        return _finding(catalog.FOLLOWER_LAGS, name, f"height {height} of {tip.height}", message, remedy)
     if index < max(tip.raft_index, 1):
         found = f"Raft index {index} of {tip.raft_index}"
         message = f"{name} lacks Raft log entries ({found}), so it does not count towards the quorum."
-        return _finding(RAFT_LOG_BEHIND.id, name, found, message, check_port)
+        return _finding(catalog.RAFT_LOG_BEHIND, name, found, message, check_port)
     return None
 
 
@@ -312,13 +293,13 @@ def client_problem(name: str, status: Status, tolerated_lag: int, tip_height: in
         return None
     height = max(status["height"], tip_height)
     if "execution" in errors:
-        rule, found, detail = EXECUTION_SILENT, "does not respond", f"does not respond: {errors['execution']}"
+        rule, found, detail = catalog.EXECUTION_SILENT, "does not respond", f"does not respond: {errors['execution']}"
     elif client and client["syncing"]:
-        rule, found, detail = EXECUTION_BEHIND, "syncs from peers", "is syncing from peers instead of from its node"
+        rule, found = catalog.EXECUTION_BEHIND, "syncs from peers"
+        detail = "is syncing from peers instead of from its node"
     elif client and height - client["height"] > tolerated_lag:
-        found = f"at height {client['height']} of {height}"
-        rule, detail = EXECUTION_BEHIND, f"is {height - client['height']} blocks behind"
+        rule, found = catalog.EXECUTION_BEHIND, f"at height {client['height']} of {height}"
+        detail = f"is {height - client['height']} blocks behind"
     else:
         return None
-    remedy = "Check the client's unit and journal."
-    return _finding(rule.id, name, f"execution client {found}", f"Its execution client {detail}.", remedy)
+    return _finding(rule, name, f"execution client {found}", f"Its execution client {detail}.")

@@ -16,11 +16,11 @@ from ...module_utils._types.status import Status
 from .._clients.proxy import ProxyPlan, format_port_setting, plan_proxy
 from .._config.snapshot import Snapshot
 from .._config.sources import cluster_readings
-from .._findings.finding import ALL, DEGRADED, Finding
-from .._findings.typed_command import typed_command
+from .._findings.finding import ALL, Finding
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports, profiles_of
+from . import catalog
 
 _REMOVAL = {
     "evnode_client_proxy": "false removes the proxy",
@@ -64,9 +64,7 @@ def installed_reasons(run: Run, statuses: Mapping[str, Status], _producer: str |
     if port and (lacking := [name for name, each in members.items() if each["watch_port"] not in (port, None)]):
         problems.append(f"Port {port}, for /leader and /metrics, is not set up on {', '.join(lacking)}.")
     if problems:
-        yield Finding(
-            "not-installed", DEGRADED, ALL, " ".join(problems), f"Run {typed_command('repair')}", command="repair"
-        )
+        yield catalog.NOT_INSTALLED(ALL, " ".join(problems))
 
 
 def lacks_proxy(run: Run, statuses: Mapping[str, Status]) -> bool:

@@ -15,16 +15,9 @@ from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_sudo_error
 from .._run.results import UnreadableHost
 from .._run.running_nodes import block_time_of, profiles_of
+from . import catalog
 from .abandoned_block import find_abandoned_block
-from .in_sync import (
-    CHECK_JOURNAL,
-    REPLACE_HINT,
-    client_problem,
-    maintenance_finding,
-    not_joined,
-    tip_before,
-    why_not_in_sync,
-)
+from .in_sync import REPLACE_HINT, client_problem, maintenance_finding, not_joined, tip_before, why_not_in_sync
 from .production import Hosts
 
 
@@ -38,7 +31,7 @@ def member_problem(hosts: Hosts, name: str) -> Finding | None:
         message = (
             f"{name} is a member of the Raft cluster, but is not in the inventory. It still counts towards the quorum."
         )
-        return Finding("not-in-inventory", DEGRADED, name, message, f"Add it to the inventory again. {REPLACE_HINT}")
+        return catalog.NOT_IN_INVENTORY(name, message, f"Add it to the inventory again. {REPLACE_HINT}")
     status = hosts.statuses[name]
     if status["mode"] != Mode.ABSENT and _is_in_older_cluster(hosts, name):
         return not_joined(name)
@@ -58,13 +51,11 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
             message = f"{name} is still configured as a member of a cluster that no longer runs."
             remedy = f"Run {typed_command('rollback')} again" if not members else f"Run {migrate}"
             command = "migrate" if members else "rollback"
-            yield Finding("old-member", NOTICE, name, message, f"{remedy} to clean it up.", command=command)
+            yield catalog.OLD_MEMBER(name, message, f"{remedy} to clean it up.", command=command)
         elif status["mode"] == Mode.FOLLOWER and (abandoned := find_abandoned_block(name, status, NOTICE)):
             yield abandoned
         elif status["mode"] == Mode.FOLLOWER and status["height"] is None:
-            yield Finding(
-                "full-node-silent", NOTICE, name, f"{name} is a full node, and does not respond.", CHECK_JOURNAL
-            )
+            yield catalog.FULL_NODE_SILENT(name, f"{name} is a full node, and does not respond.")
         elif problem := client_problem(name, status, max_lag(block_time_of(status.get("profile")))):
             yield problem if name == producer else problem._replace(severity=NOTICE)
 
@@ -72,8 +63,8 @@ def other_hosts(hosts: Hosts, members: Sequence[str], producer: str | None, migr
 def _unread(name: str, host: UnreadableHost, severity: str, remedy: str) -> Finding:
     why = host.error.rstrip(". ")
     if is_sudo_error(why):
-        return Finding("no-sudo", severity, name, f"Ansible cannot become root, so its state is unknown: {why}.", "")
-    return Finding("unreachable", severity, name, f"{name} could not be queried: {why}.", remedy)
+        return catalog.NO_SUDO(name, f"Ansible cannot become root, so its state is unknown: {why}.", severity=severity)
+    return catalog.UNREACHABLE(name, f"{name} could not be queried: {why}.", remedy, severity=severity)
 
 
 def _is_in_older_cluster(hosts: Hosts, name: str) -> bool:

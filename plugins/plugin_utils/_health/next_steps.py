@@ -13,12 +13,12 @@ from .._findings.finding import DOWN
 from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.run import Run
-from .clients import NOT_ROUTED, peers_of
-from .config import RESTART_PENDING
+from . import catalog
+from .clients import peers_of
 from .da_access import DA_UNCHECKED
-from .health import BACKUP_JOBS, Health, Reason
+from .health import Health, Reason
 
-LISTED_NOTICES = (NOT_ROUTED, BACKUP_JOBS, RESTART_PENDING)
+LISTED_NOTICES = (catalog.CLIENTS_NOT_ROUTED.id, catalog.BACKUP_JOBS.id, catalog.RESTART_PENDING.id)
 """These reasons become steps, and are not printed a second time."""
 _SHARED_ADDRESS = (
     "Give clients an address that leads to all members. "
@@ -36,13 +36,13 @@ def list_next_steps(run: Run, state: Health, statuses: Mapping[str, Status], mon
         return []
     peers = "p2p.peers and the execution clients' peers" if peers_of(statuses) else "p2p.peers"
     steps = [
-        _describe_notice(state["reasons"], NOT_ROUTED) or _SHARED_ADDRESS,
-        _describe_notice(state["reasons"], BACKUP_JOBS),
+        _describe_notice(state["reasons"], catalog.CLIENTS_NOT_ROUTED.id) or _SHARED_ADDRESS,
+        _describe_notice(state["reasons"], catalog.BACKUP_JOBS.id),
         f"Protect {', '.join(run.joiners)} as you protect {run.sequencer}, because they can now sign blocks.",
         _describe_monitoring(monitoring),
         _describe_unchecked_da(run),
         f"On your other full nodes, add all members to {peers}. For the values, run {typed_command('status')}",
-        _describe_notice(state["reasons"], RESTART_PENDING),
+        _describe_notice(state["reasons"], catalog.RESTART_PENDING.id),
     ]
     return list(filter(None, steps))
 

@@ -12,12 +12,12 @@ from ...module_utils._node import pending_limit
 from ...module_utils._types.da import DaAccess
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
-from .._findings.finding import DOWN, WARN, Finding, as_sentence
+from .._findings.finding import WARN, Finding, as_sentence
 from .._run.run import Run
+from . import catalog
 from .da import APPLY_SETTING, DA_NOT_PUBLISHING, node_settings
 from .da_access import access_problem
 
-PAUSED = "production-paused"
 _RESUMES = "The node keeps the transactions that it accepts, and continues by itself once it can publish"
 
 
@@ -35,11 +35,11 @@ def describe_pause(run: Run, status: Status, profile: Profile | None) -> str | N
 
 def explain_pause(run: Run, statuses: Mapping[str, Status], findings: Sequence[Finding]) -> Sequence[Finding]:
     """Replace the finding of a missing block, and those of the DA node that causes it, also on other members."""
-    name = next((each.member for each in findings if each.id == "no-block" and each.member in statuses), None)
+    name = next((each.member for each in findings if each.id == catalog.NO_BLOCK.id and each.member in statuses), None)
     if name is None or not (pause := describe_pause(run, statuses[name], statuses[name].get("profile"))):
         return findings
     access = _access_of(statuses[name])
-    covered = {("no-block", name), (DA_NOT_PUBLISHING.id, name)}
+    covered = {(catalog.NO_BLOCK.id, name), (DA_NOT_PUBLISHING.id, name)}
     problem = access_problem(name, access, WARN, consequence=_RESUMES, where=APPLY_SETTING, command="restart")
     if access and problem:
         cause, remedy = problem.message, as_sentence(problem.remedy)
@@ -50,7 +50,7 @@ def explain_pause(run: Run, statuses: Mapping[str, Status], findings: Sequence[F
         cause = f"Its DA node{f' at {node}' if node else ''} has not taken them. {_RESUMES}."
         remedy = "Search the node's journal for 'failed to submit', and check that DA node, its token and its funds."
     remedy, command = f"{remedy} See {pending_limit.MANUAL}", problem.command if problem else None
-    paused = Finding(PAUSED, DOWN, name, f"{name} {pause}. {cause}", remedy, command=command)
+    paused = catalog.PRODUCTION_PAUSED(name, f"{name} {pause}. {cause}", remedy, command=command)
     return [paused, *(each for each in findings if (each.id, each.member) not in covered)]
 
 

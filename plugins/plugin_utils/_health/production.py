@@ -18,13 +18,11 @@ from .._run.connection_errors import is_sudo_error
 from .._run.maintenance import list_in_maintenance
 from .._run.results import UnreadableHost
 from .._run.running_nodes import MAX_CLOCK_OFFSET_S, block_age_s, has_recent_block, is_aggregator, profiles_of
-from . import stranded_blocks
+from . import catalog, stranded_blocks
 from .abandoned_block import find_abandoned_block
 from .in_sync import quote_last_error
 from .strays import describe_process, describe_strays, possible_producers
 
-SPLIT_BRAIN, UNKNOWN, STRANDED = "split-brain", "production-unknown", "blocks-stranded"
-WRONG_UNIT = "wrong-unit"
 _OUTAGE = "docs/troubleshoot/outage.md"
 
 
@@ -32,7 +30,7 @@ class Hosts(t.NamedTuple):
     """``statuses``: the hosts that were read. ``unread``: the other hosts.
 
     ``earlier``: the first of two readings. ``sequencer``: the host that produces blocks without a cluster.
-    ``raft_members``: see ``membership.raft_members``.
+    ``raft_members``: see ``health.raft_members``. ``recorded_sequencer``: see ``find_recorded_sequencer``.
     """
 
     statuses: Mapping[str, Status]
@@ -40,6 +38,7 @@ class Hosts(t.NamedTuple):
     unread: Mapping[str, UnreadableHost]
     sequencer: str
     raft_members: Sequence[str]
+    recorded_sequencer: str | None = None
 
     @property
     def in_maintenance(self) -> list[str]:
@@ -63,13 +62,13 @@ def production(hosts: Hosts, repair: str) -> Production:
     """Judge block production by the blocks themselves. ``repair``: the command that starts stopped members."""
     if units := find_other_units(hosts.statuses):
         message = f"No host has the unit in evnode_service, but they are members of a cluster with the unit {units}."
-        return Production(False, None, [], [Finding(WRONG_UNIT, DOWN, ALL, message, f"Set evnode_service: {units}")])
+        return Production(False, None, [], [catalog.WRONG_UNIT(ALL, message, f"Set evnode_service: {units}")])
     without_unit = sequencer_without_unit(hosts.statuses)
     alone = sorted({*_single_sequencers(hosts), *filter(None, [without_unit])})
     members = [] if alone else hosts.raft_members
     leaders = [name for name, status in hosts.statuses.items() if status["leader"]]
     findings = [*_split_brain(hosts, alone, leaders), *_processes_outside_units(hosts.statuses, without_unit)]
-    if any(entry.id == SPLIT_BRAIN for entry in findings):
+    if any(entry.id == catalog.SPLIT_BRAIN.id for entry in findings):
         return Production(False, None, hosts.raft_members, findings)
     if candidates := alone or leaders:
         # Members are not read at the same moment, so both sides of a leader change may report that they lead.
@@ -78,14 +77,14 @@ def production(hosts: Hosts, repair: str) -> Production:
             return Production(True, producer, members, findings)
         if producer == without_unit and hosts.statuses[producer]["height"] is None:
             message = "Its node runs outside the unit and cannot be queried, as in a container without an RPC port."
-            unknown = Finding(UNKNOWN, DEGRADED, producer, message, "Check in the node's log that it produces blocks.")
+            remedy = "Check in the node's log that it produces blocks."
+            unknown = catalog.PRODUCTION_UNKNOWN(producer, message, remedy, severity=DEGRADED)
             return Production(False, None, members, [unknown, *findings])
         cause = _stranded(hosts, members) or _stalled(producer, hosts.statuses[producer])
         return Production(False, None, members, [cause, *findings])
     if _may_have_unseen_producer(hosts) and any(_has_recent_block(hosts, name) for name in hosts.statuses):
         message = "New blocks arrive, but none of the hosts that were read produces them."
-        remedy = "Check that the inventory lists every member, and that all of them are reachable."
-        return Production(True, None, members, [Finding("producer-unknown", DEGRADED, ALL, message, remedy), *findings])
+        return Production(True, None, members, [catalog.PRODUCER_UNKNOWN(ALL, message), *findings])
     return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, repair), *findings])
 
 
@@ -144,7 +143,7 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
             "Find out which one your clients and full nodes follow, then stop and disable the unit on the other hosts "
             "immediately. See docs/troubleshoot/fork.md#fork"
         )
-        yield Finding(SPLIT_BRAIN, DOWN, ALL, message, remedy)
+        yield catalog.SPLIT_BRAIN(ALL, message, remedy)
     elif alone:
         followers = [name for name, status in hosts.statuses.items() if status["raft"]]
         if leaders or (followers and _may_have_quorum(hosts, without=alone[0])):
@@ -153,11 +152,11 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
                 f"Stop its unit immediately, then run {typed_command('preflight')} to see how to make it a member "
                 "again."
             )
-            yield Finding(SPLIT_BRAIN, DOWN, alone[0], message, remedy, command="preflight")
+            yield catalog.SPLIT_BRAIN(alone[0], message, remedy, command="preflight")
     elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
         message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
         remedy = "Stop the units of the older cluster immediately. See docs/operate/backup.md#restored-hosts"
-        yield Finding(SPLIT_BRAIN, DOWN, ALL, message, remedy)
+        yield catalog.SPLIT_BRAIN(ALL, message, remedy)
 
 
 def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str | None) -> Iterator[Finding]:
@@ -170,21 +169,19 @@ def _processes_outside_units(statuses: Mapping[str, Status], without_unit: str |
             sequencer, *_others = possible_producers(status)
             strays = [stray for stray in strays if stray is not sequencer]
             advice = f"Run {typed_command('preflight')} to see how to move it to a systemd unit."
-            yield Finding(
-                "no-unit", NOTICE, name, f"Its node runs {describe_process(sequencer)}.", advice, command="preflight"
-            )
+            yield catalog.NO_UNIT(name, f"Its node runs {describe_process(sequencer)}.", advice, command="preflight")
         for stray in strays:
             if stray["chain_id"] and chain_ids and stray["chain_id"] not in chain_ids:
                 continue
             for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=True).get(name, []):
                 if stray["aggregator"] and stray["chain_id"]:
                     message = f"SPLIT BRAIN: a sequencer of this chain runs outside the unit: {process}."
-                    yield Finding(SPLIT_BRAIN, DOWN, name, message, remedy)
+                    yield catalog.SPLIT_BRAIN(name, message, remedy)
                 else:
-                    yield Finding("second-node", DEGRADED, name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
+                    yield catalog.SECOND_NODE(name, f"POSSIBLE SPLIT BRAIN: {process}.", remedy)
             for process in describe_strays({name: {"strays": [stray], "chain_id": None}}, may_sign=False).get(name, []):
                 message = f"Another process looks like a node, but cannot read the signing key: {process}."
-                yield Finding("second-node", NOTICE, name, message, "Find out who started it.")
+                yield catalog.SECOND_NODE(name, message, "Find out who started it.", severity=NOTICE)
 
 
 def _has_recent_block(hosts: Hosts, name: str) -> bool:
@@ -219,7 +216,7 @@ def _stalled(name: str, status: Status) -> Finding:
     if (ahead_s := -(block_age_s(status) or 0)) > MAX_CLOCK_OFFSET_S:
         message = f"Block {status['height']} has a time {ahead_s:.0f} s in the future, and {role} waits for it."
         remedy = f"Check NTP on all members. Block production resumes by itself in {ahead_s:.0f} s."
-        return Finding("block-in-future", DOWN, name, message, remedy)
+        return catalog.BLOCK_IN_FUTURE(name, message, remedy)
     if status["height"] is None:
         finding = f"its node does not respond: {status['reasons'].get('height', 'no answer')}"
     else:
@@ -227,7 +224,7 @@ def _stalled(name: str, status: Status) -> Finding:
         age = "" if age_s is None else f", which is {age_s:.0f} s old"
         finding = f"it has produced no block after {status['height']}{age}"
     remedy = f"Check the node's journal. See {_OUTAGE}#leader-produces-no-blocks"
-    return Finding("no-block", DOWN, name, f"{name} is {role}, but {finding}.{quote_last_error(status)}", remedy)
+    return catalog.NO_BLOCK(name, f"{name} is {role}, but {finding}.{quote_last_error(status)}", remedy)
 
 
 def _stranded(hosts: Hosts, members: Sequence[str]) -> Finding | None:
@@ -246,7 +243,7 @@ def _stranded(hosts: Hosts, members: Sequence[str]) -> Finding | None:
         if unseen
         else "The members need them from a full node or the DA layer."
     )
-    return Finding(STRANDED, DOWN, ALL, message, f"{first} Do not stop the guards. See {stranded_blocks.MANUAL}")
+    return catalog.BLOCKS_STRANDED(ALL, message, f"{first} Do not stop the guards. See {stranded_blocks.MANUAL}")
 
 
 def _running_members(hosts: Hosts) -> list[str]:
@@ -278,20 +275,18 @@ def _why_stopped(hosts: Hosts, repair: str) -> Finding:
     if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
         is_locked_out = all(is_sudo_error(host.error) for host in hosts.unread.values())
         message = "No running node could be queried, so it is unknown whether blocks are being produced."
-        return Finding(UNKNOWN, DOWN, ALL, message, "" if is_locked_out else "Make the hosts reachable.")
+        return catalog.PRODUCTION_UNKNOWN(ALL, message, "" if is_locked_out else "Make the hosts reachable.")
     if not size:
         if hosts.sequencer in hosts.unread:
             remedy = f"Bring {hosts.sequencer} back, and check its node."
-            return Finding("no-block", DOWN, ALL, "The full nodes receive no new blocks.", remedy)
+            return catalog.NO_BLOCK(ALL, "The full nodes receive no new blocks.", remedy)
         sequencer = hosts.statuses.get(hosts.sequencer)
         if sequencer and (abandoned := find_abandoned_block(hosts.sequencer, sequencer, DOWN)):
             return abandoned
         remedy = f"Check that evnode_service is the sequencer's unit, and start it on {hosts.sequencer}."
-        return Finding("sequencer-stopped", DOWN, ALL, "No sequencer is running on any reachable host.", remedy)
+        return catalog.SEQUENCER_STOPPED(ALL, "No sequencer is running on any reachable host.", remedy)
     if running >= quorum(size):
-        message = f"There is no leader, although {running} of {size} members are running."
-        remedy = f"Check that the members reach each other on the Raft port. See {_OUTAGE}#no-leader"
-        return Finding("no-leader", DOWN, ALL, message, remedy)
+        return catalog.NO_LEADER(ALL, f"There is no leader, although {running} of {size} members are running.")
     message = f"Only {running} of {size} members {'is' if running == 1 else 'are'} known to run, and a quorum is "
     command = None
     if hosts.in_maintenance and set(hosts.statuses) <= {*_running_members(hosts), *hosts.in_maintenance}:
@@ -301,4 +296,4 @@ def _why_stopped(hosts: Hosts, repair: str) -> Finding:
         remedy = f"To start the stopped members and restore files that another tool has changed, run {repair}"
     else:
         remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"
-    return Finding("no-quorum", DOWN, ALL, f"{message}{quorum(size)}.", remedy, command=command)
+    return catalog.NO_QUORUM(ALL, f"{message}{quorum(size)}.", remedy, command=command)

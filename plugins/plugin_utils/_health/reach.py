@@ -12,12 +12,12 @@ from ...module_utils._member.service_probe import SLOW_S
 from ...module_utils._member.successor_rule import ClosedPort, SuccessorRule
 from ...module_utils._types.reach import CLIENT, EXECUTION, HANDOVER, P2P, RAFT, WATCH, FailedConnection, Reach
 from ...module_utils._types.status import Status
-from .._findings.finding import ALL, DEGRADED, Finding
+from .._findings.finding import ALL, Finding
 from .._findings.typed_command import typed_command
 from .._run.run import Run
+from . import catalog
 from .clients import are_connected, list_running, peers_of, proxies_of
 
-PORT_CLOSED, UNANSWERED = "port-closed", "clients-unanswered"
 _STARTING_S = 10.0
 """A node that is younger may have been down when another member connected."""
 _EFFECTS = {
@@ -77,8 +77,7 @@ def port_reasons(_run: Run, statuses: Mapping[str, Status], _producer: str | Non
     for (port, purpose), sources in groups.items():
         pairs = ", and ".join(f"from {' and '.join(sources[target])} to {target}" for target in sorted(sources))
         message = f"TCP port {port} is closed {pairs}. {_EFFECTS[purpose]}."
-        remedy = "Open it between all members, in every firewall. See docs/start/requirements.md#ports."
-        yield Finding(PORT_CLOSED, DEGRADED, min(sources) if len(sources) == 1 else ALL, message, remedy)
+        yield catalog.PORT_CLOSED(min(sources) if len(sources) == 1 else ALL, message)
 
 
 def _has_other_finding(closed: ClosedPort, statuses: Mapping[str, Status]) -> bool:
@@ -105,7 +104,7 @@ def answer_reasons(_run: Run, statuses: Mapping[str, Status], producer: str | No
             if statuses[name]["leader"]:
                 command = "lead"
                 remedy = f"{remedy} First transfer leadership: {typed_command(command, evnode_leader='MEMBER')}"
-            yield Finding(UNANSWERED, DEGRADED, name, message, remedy, command=command)
+            yield catalog.CLIENTS_UNANSWERED(name, message, remedy, command=command)
     if not producer or producer not in reaches or reaches[producer]["silent_ports"] or reaches[producer]["is_drained"]:
         return
     unanswered = {
@@ -117,4 +116,4 @@ def answer_reasons(_run: Run, statuses: Mapping[str, Status], producer: str | No
         ports = _format_ports(port for ports in unanswered.values() for port in ports)
         message = f"Clients of {ports} on {', '.join(unanswered)} get no answer from {producer} within {SLOW_S:g} s."
         remedy = f"Check the logs of evnode-proxy-*.service on these members, and the firewall of {producer}."
-        yield Finding(UNANSWERED, DEGRADED, ALL, message, remedy)
+        yield catalog.CLIENTS_UNANSWERED(ALL, message, remedy)

@@ -10,17 +10,17 @@ from ...module_utils._node.quorum import quorum
 from .._findings.finding import Finding
 from .._run.actions import ACTIONS, Absence
 from .._run.run import Run
-from .in_sync import NOT_JOINED
+from . import catalog
 from .production import Hosts
 
-_NEED_EVERY_HOST = (NOT_JOINED.id, "raft-firewall", "raft-accounts")
+_NEED_EVERY_HOST = (catalog.NOT_JOINED.id, catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id)
 """The findings that a repair leaves as they are while a host is down."""
 
 
 def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
     """Return the finding with a remedy that does not send the operator into a refusal."""
     is_rebuilt = "rebuild" in run.tags.selected and finding.member == run.settings.get("evnode_rebuild")
-    if is_rebuilt and finding.id == NOT_JOINED.id:  # with the options that this run had
+    if is_rebuilt and finding.id == catalog.NOT_JOINED.id:  # with the options that this run had
         return finding._replace(remedy="Fix the error above and run the same command again.")
     unreachable = [name for name, host in hosts.unread.items() if host.is_unreachable and name in hosts.raft_members]
     if unreachable and _needs_every_host(hosts, finding, unreachable):

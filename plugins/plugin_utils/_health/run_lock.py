@@ -12,10 +12,11 @@ from collections.abc import Iterator, Mapping
 
 from ...module_utils._system.unfinished import CHANGES
 from ...module_utils._types.status import LockHolder, Status
-from .._findings.finding import ALL, NOTICE, Finding
+from .._findings.finding import ALL, Finding
 from .._findings.typed_command import typed_command
 from .._run.controller import gone, identity
 from .._run.run import Run
+from . import catalog
 
 _FINISHED_BY = {
     "binary": ("restart", {"evnode_program": "FILE"}),
@@ -57,10 +58,10 @@ def lock_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None
             age_s = min((holder["age_s"] for holder in holders.values() if holder["age_s"] is not None), default=None)
             renewed = "" if age_s is None else f", and renewed its lock {age_s:.0f} s ago"
             remedy = "Self-repair waits for it." if repairs_itself else "Wait for it before you start another run."
-            yield Finding("run-active", NOTICE, ALL, f"{who} is active{renewed}.", remedy)
+            yield catalog.RUN_ACTIVE(ALL, f"{who} is active{renewed}.", remedy)
         elif repairs_itself:
             message = f"{who} has left the run lock behind. {_describe_suspension(holders)}"
-            yield Finding("stale-run-lock", NOTICE, ALL, message, "If it was interrupted, run its playbook again.")
+            yield catalog.STALE_RUN_LOCK(ALL, message)
 
 
 def unfinished_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
@@ -74,4 +75,4 @@ def unfinished_reasons(run: Run, statuses: Mapping[str, Status], _producer: str 
         if change in began:
             message = f"The {CHANGES[change]} that run {began[change]} began is unfinished{consequence}."
             remedy = f"To finish it, run {typed_command(playbook, **settings)}"
-            yield Finding("unfinished-change", NOTICE, ALL, message, remedy, command=playbook)
+            yield catalog.UNFINISHED_CHANGE(ALL, message, remedy, command=playbook)

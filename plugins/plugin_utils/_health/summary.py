@@ -19,15 +19,15 @@ from .._run.chain import Statistics, StatusRow
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
+from . import catalog
 from . import table as status_table
 from .clients import describe_client_path
-from .halt import HALTED
 from .health import Health, format_reasons, health, read_hosts
 from .installed import describe_kept_settings
 from .leader_history import describe_leader_changes
 from .monitoring import monitoring_files
 from .next_steps import LISTED_NOTICES, format_next_steps, list_next_steps
-from .production import SPLIT_BRAIN, Hosts
+from .production import Hosts
 from .protections import MissingProtection, missing_protections
 
 
@@ -119,7 +119,7 @@ def _summarize_with_limit(run: Run, hosts: Hosts) -> RunSummary:
         )
     asked = [name for name, result in run.results.by_member(Result.VERIFICATION_HEALTH).items() if result]
     state = health(run, hosts)
-    reasons = [entry for entry in state["reasons"] if entry["member"] in asked or entry["id"] == SPLIT_BRAIN]
+    reasons = [entry for entry in state["reasons"] if entry["member"] in asked or entry["id"] == catalog.SPLIT_BRAIN.id]
     failure = state["summary"] if _has_split_brain(state) else ""
     rows = [row for row in state["members"] if row["member"] in asked]
     peers = "" if failure else status_table.full_node_peers(hosts.statuses, run.addresses)
@@ -136,7 +136,7 @@ def _peers_line(peers: str) -> list[str]:
 
 
 def _has_split_brain(state: Health) -> bool:
-    return any(entry["id"] == SPLIT_BRAIN for entry in state["reasons"])
+    return any(entry["id"] == catalog.SPLIT_BRAIN.id for entry in state["reasons"])
 
 
 def _is_read_only(run: Run) -> bool:
@@ -145,7 +145,7 @@ def _is_read_only(run: Run) -> bool:
 
 def _failure(run: Run, state: Health) -> str:
     is_status = "status" in run.tags.selected
-    is_halted = [entry["id"] for entry in state["reasons"] if entry["severity"] == DOWN] == [HALTED]
+    is_halted = [entry["id"] for entry in state["reasons"] if entry["severity"] == DOWN] == [catalog.HALTED.id]
     if "backup" in run.tags.selected and is_halted:
         return ""
     if "halt" in run.tags.selected and not _is_read_only(run):

@@ -20,6 +20,7 @@ from .._findings.finding import ALL, BLOCK, OK, RULES, WARN, Finding, Rule, decl
 from .._findings.typed_command import typed_command
 from .._run.results import UnreadableHost, only_readable
 from .._run.running_nodes import block_age_s, height_of, responding
+from . import catalog
 from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, rebuild_command, tip_before, why_not_in_sync
 from .strays import check_second_nodes
 
@@ -330,8 +331,8 @@ RAFT_OFF = declare_rule(
     evidence="the nodes' RPC responses.",
     message="This member's node is running with Raft disabled",
     remedy=f"if the other members have a leader, stop this member's unit immediately and run {typed_command('repair')} "
-    f"again. Otherwise use {typed_command('status')} to find the member with the latest blocks before you start any "
-    "other",
+    f"afterwards. Otherwise use {typed_command('status')} to find the member with the latest blocks before you start "
+    "any other",
 )
 LEADER = declare_rule(
     "leader",
@@ -386,14 +387,17 @@ def _check_leader(chain: Chain, answering: Mapping[str, Status]) -> list[Finding
     return results
 
 
+REPORTED_AS_SILENT = (catalog.MEMBER_STOPPED, catalog.MAINTENANCE, catalog.CANNOT_START, catalog.EXECUTION_REPLAYING)
+"""The other findings of ``why_not_in_sync`` have a check with the same ID. That of ``disk-full`` is preflight's."""
+
+
 def _check_sync(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check that every member is in sync. ``raft-off`` reports those that run without Raft."""
     results = []
     for member, status in answering.items():
         finding = why_not_in_sync(member, status, tip_before(status, answering, chain.block_time_s))
         if finding and status["raft"] is not False:
-            # A node that has stopped since it responded has the id of one that did not respond.
-            rule = RULES.get(finding.id, MEMBER_SILENT)
+            rule = MEMBER_SILENT if catalog.BY_ID[finding.id] in REPORTED_AS_SILENT else RULES[finding.id]
             results.append(rule(member, finding.expected, finding.found, message=finding.message))
     if not any(result.id == FOLLOWER_LAGS.id for result in results):
         results.append(

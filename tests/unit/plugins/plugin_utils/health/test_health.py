@@ -433,3 +433,11 @@ def test_a_migration_ends_with_the_note_about_backup_jobs(before: str, expected:
     chain = {"state": before, "sequencer": {"db_path": "/srv/n/data"}}
     result = closing(cluster(), "all", discovery_chain=chain)
     assert (findings(result), result["health"]["state"]) == (expected, "healthy")
+
+
+def test_a_rollback_to_another_member_asks_for_an_update_of_the_inventory() -> None:
+    record = {"cluster": 1, "rolled_back_to": "node-2"}
+    results = {name: node("single" if name == "node-2" else "follower", profile=record) for name in NAMES}
+    result = closing(results)
+    assert (findings(result), result["health"]["producer"]) == ([("inventory-outdated", None)], "node-2")
+    assert closing({**results, "node-2": UNREACHABLE})["health"]["state"] == "degraded"
