@@ -58,7 +58,7 @@ def old_unit(unit: str) -> str:
 
 
 def begin(record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
-    """Start the move that the record describes. ``directory`` belongs to root."""
+    """Start the move that the record describes. ``record_dir`` belongs to root."""
     record(record_dir, adoption, run=run)
     resume(adoption, run=run)
 

@@ -25,7 +25,7 @@ RETURNING = "returning"
 RETURNED = "returned"
 
 OwnData = t.NewType("OwnData", str)
-"""A directory that the old process can write, as ``adopt_data.require_own_data`` has verified."""
+"""A directory that the old process can write, as ``data_directory.require_own_data`` has verified."""
 
 
 class AdoptError(HaError):

@@ -28,7 +28,7 @@ def submitted_height(node: NodeClient) -> int:
 
 
 def read_progress(node: NodeClient) -> dict[str, t.Any]:
-    """Return the fields of ``DaProgress``, see ``plugin_utils/module_utils/_types/da.py``."""
+    """Return the fields of ``DaProgress``, see ``_types/da.py``."""
     # In this order, so that none of them can overtake the next one between two requests.
     included, submitted, height = included_height(node), submitted_height(node), node.state()["height"]
     da_heights = [node.metadata(f"rhb/{included}/{part}") for part in "hd"] if included else []

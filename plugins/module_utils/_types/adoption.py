@@ -24,7 +24,7 @@ class Adoption(t.TypedDict):
 
 
 class Adopted(Adoption, total=False):
-    """``trouble``: why ``docker compose up`` would fail. ``compose``: lines to add to the Compose file."""
+    """``compose_problem``: why ``docker compose up`` would fail. ``compose``: lines to add to the Compose file."""
 
     compose_problem: str
     compose: t.Sequence[str]

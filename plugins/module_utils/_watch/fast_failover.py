@@ -155,7 +155,8 @@ class FailoverMonitor:
         """Return whether there is a reason to check the leader with pre-votes.
 
         Raft logs a warning for each pre-vote that it rejects, which would flood the journal of an idle or stalled
-        chain. ``ask`` is not logged, so it polls for a new term and for members that stop or resume responding.
+        chain. ``query_member`` is not logged, so it polls for a new term and for members that stop or resume
+        responding.
         """
         if self._gone or now < self._pre_votes_until:
             return True

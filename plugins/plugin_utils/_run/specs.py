@@ -56,7 +56,7 @@ PASSED_ON = frozenset(
         "evnode_pause_s", "evnode_summary",
     }
 )  # fmt: skip
-"""Variables that an earlier job of an AWX workflow sets; see ``Statistics`` in ``_output/results.py``."""
+"""Variables that an earlier job of an AWX workflow sets; see ``Statistics`` in ``_run/chain.py``."""
 _ONLY_HERE = ("evnode_application_flags", "evnode_extra_peers")
 _UNITS = ("evnode_service", "evnode_execution_service")
 _SEEDS = {"copy_then_follow": "copy"}

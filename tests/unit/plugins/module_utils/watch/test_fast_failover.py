@@ -152,7 +152,7 @@ def test_an_election_starts_soon_after_the_leader_dies(run_monitor):
 
 
 def test_a_lagging_member_starts_no_election(run_monitor):
-    """Over a slow link its node gets no blocks, and the leader's responds come late."""
+    """Over a slow link its node gets no blocks, and the leader's responses come late."""
     assert run_monitor(lacks=2, disconnect=()) == []
 
 
