@@ -37,8 +37,6 @@ from .compose import Override, override
 from .network import Network
 from .secret_arguments import replace_secrets
 
-# Settings whose relative paths are resolved against the working directory.
-_FILE_FLAGS = (flags.PASSPHRASE_FLAG, "signer.signer_path")
 # An absolute path, but not a multiaddress such as /ip4/0.0.0.0/tcp/7676.
 _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
