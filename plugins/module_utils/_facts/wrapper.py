@@ -189,15 +189,20 @@ def is_script(path: str, account: Account) -> bool:
 
 def _arguments_by_root(arguments: Sequence[str], words_by_root: Sequence[str]) -> list[str]:
     """Replace each argument that root did not write with random text. A value must follow the same flag."""
-    unknown, single, pairs = secrets.token_hex(), {*words_by_root}, {*zip(words_by_root, words_by_root[1:])}
+    unknown = secrets.token_hex()
+    pairs_by_root = set(zip(words_by_root, words_by_root[1:]))
     by_root = []
     for previous, word in zip(["", *arguments], arguments):
         is_value = previous.startswith("-") and "=" not in previous and not word.startswith("-")
-        name, equals, _value = word.partition("=")
-        if (previous, word) in pairs if is_value else word in single:
+        if is_value:
+            by_root.append(word if (previous, word) in pairs_by_root else unknown)
+        elif word in words_by_root:
             by_root.append(word)
+        elif word.startswith("-") and "=" in word:
+            flag, _value = word.split("=", 1)
+            by_root.append(f"{flag}={unknown}")
         else:
-            by_root.append(f"{name}={unknown}" if equals and word.startswith("-") else unknown)
+            by_root.append(unknown)
     return by_root
 
 

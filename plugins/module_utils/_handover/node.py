@@ -73,9 +73,11 @@ class NodeUnit:
         addresses = [settings.raft_address] if settings.to == CLUSTER else []
         addresses += ["{}:{}".format(*settings.address)] if settings.leads else []
         for address in addresses:
-            for listener in [] if _is_free(address) else _find_listeners(address):
+            if _is_free(address):
+                continue
+            if listeners := _find_listeners(address):
                 return (
-                    f"{address} is in use by {listener}; stop that process, or move it to another port. For a new "
+                    f"{address} is in use by {listeners[0]}; stop that process, or move it to another port. For a new "
                     "cluster, you can instead set evnode_raft_port to another port. That port and the next one must "
                     "be free on all members"
                 )
