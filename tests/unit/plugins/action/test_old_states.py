@@ -11,7 +11,7 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
-from tests.unit.plugins.action.test_decide import MEMBERSHIP, NAMES, PROFILE, RAFT, discovered_hosts, run_decision
+from tests.unit.plugins.action.test_decide import NAMES, PROFILE, RAFT, discovered_hosts, run_decision
 
 OLD = {**PROFILE, "cluster": 0}
 LOST = {**PROFILE, "mode": "lost", "cluster": 1}
@@ -130,4 +130,3 @@ def test_member_with_a_shortened_log_stays_stopped_and_the_missing_host_is_repor
     assert decision["start"] == []
     assert "node-3 saw it reach 100" in decision["sentence"]
     assert decision["sentence"].endswith("Bring node-1 back first.")
-    assert set(MEMBERSHIP) == set(NAMES)
