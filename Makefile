@@ -145,7 +145,7 @@ lint-style:
 	exit $$status
 
 .PHONY: docs
-docs: $(VENV)/.lab ## regenerate the tables of checks and settings in docs/reference/
+docs: $(VENV)/.lab ## regenerate the tables in docs/reference/
 	$(PYTHON) -m lab.docs
 
 .PHONY: zipapps

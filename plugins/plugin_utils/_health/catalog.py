@@ -28,8 +28,6 @@ class HealthRule(t.NamedTuple):
     def __call__(
         self, member: str, message: str, remedy: str = "", *, severity: str = "", command: str | None = None
     ) -> Finding:
-        if severity and severity not in self.severities:
-            raise ValueError(f"{self.id} is declared with {self.severities}, not with {severity}")
         remedy = remedy or self.remedy
         if not remedy and self.playbook:
             remedy, command = f"Run {typed_command(self.playbook)}", self.playbook

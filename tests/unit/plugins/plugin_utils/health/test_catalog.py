@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.protections import find_missing
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import DOWN, RULES, WARN, Rule
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import RULES, WARN, Rule
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import catalog, da, da_access, in_sync, verify
 from lab.docs import DOCS, health_findings
@@ -74,8 +74,3 @@ def test_a_remedy_of_the_caller_replaces_the_default_and_its_command() -> None:
     default, own = catalog.CLIENT_PROXY("node-1", "It is down."), catalog.CLIENT_PROXY("node-1", "It is slow.", "Wait.")
     assert (default.remedy, default.command) == (f"Run {typed_command('repair')}", "repair")
     assert (own.remedy, own.command) == ("Wait.", None)
-
-
-def test_an_undeclared_severity_is_refused() -> None:
-    with pytest.raises(ValueError, match="not with down"):
-        catalog.CLIENT_PROXY("node-1", "It is down.", severity=DOWN)
