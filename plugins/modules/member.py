@@ -67,29 +67,9 @@ options:
         sequencer's host, it fails if the node needs any of them.
     type: str
     required: true
-    choices:
-      - prepared
-      - installed
-      - inspected
-      - following
-      - sealed
-      - mode_restored
-      - restart_checked
-      - client_found
-      - client_repaired
-      - data_moved
-      - joined
-      - services_installed
-      - guarded
-      - unguarded
-      - fault_injected
-      - leadership_transferred
-      - leading
-      - da_caught_up
-      - cleaned_up
-      - unmanaged
-      - absent
-      - uninstalled
+    choices: [prepared, installed, inspected, following, sealed, mode_restored, restart_checked, client_found,
+      client_repaired, data_moved, joined, services_installed, guarded, unguarded, fault_injected,
+      leadership_transferred, leading, da_caught_up, cleaned_up, unmanaged, absent, uninstalled]
   role:
     description: V(sequencer) if the host has the original sequencer unit, V(joiner) if the collection creates the unit.
     type: str

@@ -2,21 +2,26 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The states of the module ``member_binary``. As in ``states``, each imports its own dependencies."""
+"""The states of the module ``member_binary``."""
 
 from __future__ import annotations
 
 import contextlib
 
+from .._member import binary_history
+from .._member.binary_upgrade import plan_upgrade, read_binaries
 from .._member.member import Member
+from .._node.rpc import NodeClient
 from .._system.errors import HaError
+from .._system.process import run
+from .._system.wait import SYSTEM_CLOCK
+from .guard_check import is_guard_blind, require_working_guard
+from .new_binary import require_safe_binary
 from .state_module import State, StateResult
 
 
 def record_binaries(member: Member, check: bool) -> StateResult:
     """Return whether the member ``has_run`` a binary. Record the other ones, which that binary is about to replace."""
-    from .._member import binary_history
-
     known = binary_history.list_binaries(member)
     if not check:
         with contextlib.suppress(HaError, OSError):  # an unwritable member: the record of any other one suffices
@@ -26,8 +31,6 @@ def record_binaries(member: Member, check: bool) -> StateResult:
 
 def try_binary(member: Member, check: bool) -> StateResult:
     """Fail if a test shows that a new binary breaks the guard. The running node and its binary are not changed."""
-    from .new_binary import require_safe_binary
-
     if check and member.program:
         return StateResult([])  # it was not transferred
     warning = require_safe_binary(member)
@@ -36,28 +39,17 @@ def try_binary(member: Member, check: bool) -> StateResult:
 
 def compare_binaries(member: Member, _check: bool) -> StateResult:
     """Return what the member has of the new binary and of its last good one."""
-    from .._member.binary_upgrade import read_binaries
-    from .guard_check import is_guard_blind
-
     return StateResult([], returned={"binaries": read_binaries(member), "is_guard_blind": is_guard_blind(member.unit)})
 
 
 def check_guard(member: Member, _check: bool) -> StateResult:
     """Fail unless the guard works with the binary of the current leader."""
-    from .._node.rpc import NodeClient
-    from .._system.process import run
-    from .._system.wait import SYSTEM_CLOCK
-    from .guard_check import require_working_guard
-
     node = NodeClient(member.profile["rpc_address"])
     return StateResult([], warnings=require_working_guard(member, node, run, SYSTEM_CLOCK))
 
 
 def complete_upgrade(member: Member, check: bool) -> StateResult:
     """Delete the previous binaries if the member has the new one."""
-    from .._member import binary_history
-    from .._member.binary_upgrade import plan_upgrade
-
     upgrade = plan_upgrade(member)
     if not upgrade or upgrade.is_due:
         return StateResult([])
