@@ -8,6 +8,7 @@ minor_changes:
     On an EVM chain, ``127.0.0.1:9311`` also leads to the WebSocket port. With peered execution clients, point nginx at that address,
     or it bypasses the proxy.
   - The module ``handover`` has the options ``planned`` and ``client_unit``, and its receipt can have ``abandoned_block``.
+  - Preflight warns about geth as the execution client (``execution-geth``), because it fails the soak test.
 bugfixes:
   - >-
     **A rollback could stop an EVM chain**, if the target's reth was executing a block when the cluster ended. The hosts now remove that

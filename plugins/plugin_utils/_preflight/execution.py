@@ -15,7 +15,7 @@ from ...module_utils._node.host_address import contains_address
 from ...module_utils._node.rpc import bare_hex
 from ...module_utils._types.host_facts import ClientAnswer, ClientSource, HostFacts, NewClient
 from ...module_utils._types.profile import Profile
-from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
+from .._findings.finding import ALL, BLOCK, OK, WARN, Finding, declare_rule
 from .._health.in_sync import EXECUTION_BEHIND, EXECUTION_SILENT
 from .._run.addresses import endpoint, is_loopback
 from .client import Clients
@@ -87,6 +87,27 @@ def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
     for name, host in evidence.answering.items():
         if reth := host.get("reth"):
             yield from _check_reth_flags(name, reth["flags"])
+    yield from _warn_about_geth(evidence)
+
+
+EXECUTION_GETH = declare_rule(
+    "execution-geth",
+    WARN,
+    why="geth [fails the soak test](compatibility.md#tested-clients).",
+    evidence="the client's response to `web3_clientVersion`.",
+    remedy="use ev-reth, or expect stalls and restarts under load. See docs/reference/compatibility.md#tested-clients",
+)
+
+
+def _warn_about_geth(evidence: Evidence) -> Iterator[Finding]:
+    clients = {name: client for name, host in evidence.answering.items() if (client := host["execution"])}
+    names = [name for name, client in clients.items() if (client["version"] or "").startswith("Geth/")]
+    if names:
+        message = (
+            f"The execution client on {', '.join(names)} is geth. It discards blocks when ev-node sends it an outdated "
+            "head, and the node then stalls or exits"
+        )
+        yield EXECUTION_GETH(names[0] if len(names) == 1 else ALL, "ev-reth", "geth", message=message)
 
 
 EXECUTION_ROLLBACK = declare_rule(

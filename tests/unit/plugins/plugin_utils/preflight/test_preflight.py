@@ -963,7 +963,7 @@ def with_clients(world: World) -> None:
     )
     for name, entry in world["hosts"].items():
         height = 20 if name == "node-1" else 0
-        entry["execution"] = {"version": "geth", "genesis_hash": "g", "height": height, "hash": "h", "reason": None}
+        entry["execution"] = {"version": "reth", "genesis_hash": "g", "height": height, "hash": "h", "reason": None}
         entry["jwt_mark"] = "s" if name == "node-1" else None
 
 
@@ -1158,6 +1158,18 @@ def test_the_genesis_of_a_pruned_client_comes_from_the_nodes_flag(world: World) 
     both(client("node-1", genesis_hash=None), client("node-2", genesis_hash=None, version=None))(world)
     client("node-3", genesis_hash="other")(world)
     assert found(world) == {("execution-genesis", "block", "node-3")}
+
+
+@pytest.mark.parametrize(
+    ("names", "member"), [(["node-1"], "node-1"), (["node-3"], "node-3"), (["node-1", "node-2", "node-3"], "all")]
+)
+def test_geth_gets_one_warning(world: World, names: list[str], member: str) -> None:
+    with_clients(world)
+    for name in names:
+        client(name, version="Geth/v1.17.0-stable/linux-amd64/go1.25.1")(world)
+    (warning,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
+    assert (warning.id, warning.severity, warning.member) == ("execution-geth", "warn", member)
+    assert f"The execution client on {', '.join(names)} is geth" in warning.message
 
 
 THRESHOLD, BUFFER = "engine.persistence-threshold", "engine.memory-block-buffer-target"
