@@ -18,6 +18,7 @@ import time
 import typing as t
 import warnings
 from collections import Counter
+from itertools import pairwise
 from urllib.parse import urlsplit
 
 import requests
@@ -77,6 +78,13 @@ class Audit(t.NamedTuple):
             f"longest wait {max(each.seconds for each in self.sent):.1f} s; {len(self.missed_logs)} logs and "
             f"{len(self.missed_heads)} heads missed, interruptions {[each.stream for each in self.interruptions]}"
         )
+
+
+def list_unexplained_losses(audit: Audit) -> list[Transaction]:
+    """Leave out a transaction that had not reached the next leader yet when the wallet asked that one for a nonce."""
+    accepted = [each for each in audit.sent if not each.error]
+    replaced = [earlier for earlier, later in pairwise(accepted) if earlier.nonce == later.nonce]
+    return [each for each in audit.lost if each not in replaced]
 
 
 class Wallet:

@@ -13,7 +13,6 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable
-from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -28,7 +27,7 @@ from lab.testkit import abandoned_block, evm, front_ends, history, power
 from lab.testkit.awx import Awx
 from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
-from lab.testkit.wallet import FILTER, SUBSCRIPTION, Audit, Transaction, Wallet
+from lab.testkit.wallet import FILTER, SUBSCRIPTION, Wallet, list_unexplained_losses
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
@@ -38,13 +37,6 @@ MAX_BLOCKS_WHILE_ISOLATED = 20
 """A member notices its isolation about as soon as the others elect a leader. Its last-leader route would last 30 s."""
 
 pytestmark = pytest.mark.filterwarnings("ignore::urllib3.exceptions.InsecureRequestWarning")
-
-
-def list_unexplained_losses(audit: Audit) -> list[Transaction]:
-    """Leave out a transaction that had not reached the next leader yet when the wallet asked that one for a nonce."""
-    accepted = [each for each in audit.sent if not each.error]
-    replaced = [earlier for earlier, later in pairwise(accepted) if earlier.nonce == later.nonce]
-    return [each for each in audit.lost if each not in replaced]
 
 
 def read_health(url: str) -> int:

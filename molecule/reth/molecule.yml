@@ -1,5 +1,5 @@
 ---
-# Every playbook with a real reth, under traffic.
+# Every playbook with a real reth, under traffic, and five members that lose two.
 verifier:
   name: testinfra
   directory: .
