@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from ..module_utils._member.member import addresses_of
 from ..module_utils._node.flags import mask_environment
 from ..module_utils._node.host_address import rewrite_for_host
+from ..module_utils._operations.state_module import MEMBER_SPEC
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.member_action import MemberAction
 from ..plugin_utils._action.remote import member_options
@@ -36,7 +37,6 @@ _MOVED = (
         ("addresses",),
     ),
 )
-_COMMON_OPTIONS = ("state", "profile", "cluster", "name", "run")
 
 
 class ActionModule(MemberAction):
@@ -46,7 +46,9 @@ class ActionModule(MemberAction):
         arguments = self._task.args
         for action, states, options in _MOVED:
             if arguments.get("state") in states:
-                return action, {name: arguments[name] for name in (*_COMMON_OPTIONS, *options) if name in arguments}
+                return action, {
+                    name: arguments[name] for name in ("state", *MEMBER_SPEC, *options) if name in arguments
+                }
         return super().route()
 
     @staticmethod
