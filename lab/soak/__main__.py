@@ -110,14 +110,17 @@ class Soak:
     def _inject(self, kind: str, rng: random.Random) -> Event:
         fault, members = FAULTS[kind], self._cluster.members
         leader = power.wait_for_leader(members)
-        follower = rng.choice([host for host in members.hosts if host != leader])
+        wallet_host = self._lab.hosts[0] if self._record.is_evm else None
+        followers = [host for host in members.hosts if host != leader]
+        # A wallet hardly notices a fault of another follower.
+        follower = wallet_host if wallet_host in followers else rng.choice(followers)
         is_at_leader = fault.is_partial or rng.random() < self._options.leader_share
         victim, other = (leader, follower) if is_at_leader else (follower, leader)
         purpose = next(self._purposes[kind]) if fault.closes_port else None
         target = Target(self._lab, members.hosts, leader, victim, other, purpose)
         self._move_client(victim if fault.is_harmless else other)
         time.sleep(1 + rng.random())
-        event = build_event(kind, target, time.time(), self._lab.hosts[0] if self._record.is_evm else None)
+        event = build_event(kind, target, time.time(), wallet_host)
         self._record.events.append(event)
         with fault.inject(target):
             time.sleep(rng.choice(fault.durations_s))

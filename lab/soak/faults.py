@@ -146,6 +146,7 @@ def build_event(kind: str, target: Target, now: float, wallet_host: Host | None 
         target.victim.name if fault.has_victim else "",
         hits_leader=is_failure and (target.victim == target.leader or not fault.has_victim),
         hangs_requests=fault.hangs_requests or (is_at_wallet and fault.is_unreachable),
+        is_at_wallet=is_at_wallet,
         hits_wallet=is_at_wallet and fault.cuts_off,
         kills_client=fault.kills_client,
         ended_at=now,

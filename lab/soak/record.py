@@ -13,7 +13,8 @@ from typing import NamedTuple
 class Event:
     """A fault or a playbook run. `in_sync_at`: all members had new blocks. `healthy_at`: `status` agreed.
 
-    `hits_wallet`: it cuts off the member of an EVM chain's wallet, or stops that member's proxy or execution client.
+    `is_at_wallet`: the member of an EVM chain's wallet is a victim.
+    `hits_wallet`: it also cuts off that member, or stops its proxy or its execution client.
     """
 
     kind: str
@@ -21,6 +22,7 @@ class Event:
     victim: str = ""
     hits_leader: bool = False
     hangs_requests: bool = False
+    is_at_wallet: bool = False
     hits_wallet: bool = False
     kills_client: bool = False
     ended_at: float = 0.0

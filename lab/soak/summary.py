@@ -37,7 +37,8 @@ def format_table(record: Record) -> str:
 
 
 def _name(event: Event) -> str:
-    return f"{event.kind} of the leader" if event.hits_leader and event.victim else event.kind
+    name = f"{event.kind} of the leader" if event.hits_leader and event.victim else event.kind
+    return f"{name}, at the wallet's member" if event.is_at_wallet and event.victim else name
 
 
 def _measure(record: Record, start: float, end: float) -> Cost:

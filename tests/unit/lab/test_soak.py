@@ -151,6 +151,15 @@ def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_r
     ]
 
 
+def test_the_summary_lists_faults_of_the_wallets_member_separately():
+    own, other = SimpleNamespace(name="node-1"), SimpleNamespace(name="node-2")
+    events = [build_event("kill", Target(None, [], host, host, None), at, own) for at, host in ((10, own), (20, other))]
+    assert format_table(Record(True, events, list(range(30)), lost_at(10))).splitlines()[2:] == [
+        "| kill of the leader | 1 | 1.0 s | 1.0 s | 0.0 s | 0 | 0 |",
+        "| kill of the leader, at the wallet's member | 1 | 1.0 s | 1.0 s | 0.0 s | 0 | 1 |",
+    ]
+
+
 @pytest.mark.parametrize(("files", "is_leak"), [(300, False), (17, True)])
 def test_a_proxy_may_grow_only_while_it_holds_requests(files, is_leak):
     steps = [(9000, 17)] * 150 + [(12000, files)] + [(16000, 17)] * 49
