@@ -14,6 +14,7 @@ from ..plugin_utils._run.run import Run
 
 class ActionModule(MemberAction):
     MODULE = "member_files"
+    NO_LOG_STATES = ("configured",)
 
     @staticmethod
     def secret_options(run: Run, state: str) -> dict[str, t.Any]:

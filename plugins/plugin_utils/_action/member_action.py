@@ -19,6 +19,8 @@ class MemberAction(ActionBase):
     """Adds the options that identify this host's member, and those of ``secret_options``, and runs ``MODULE``."""
 
     MODULE: t.ClassVar[str]
+    NO_LOG_STATES: t.ClassVar[tuple[str, ...]] = ()
+    """The states whose task has secrets in its own arguments."""
 
     @staticmethod
     def secret_options(_run: Run, _state: str) -> dict[str, t.Any]:
@@ -34,7 +36,7 @@ class MemberAction(ActionBase):
         action, arguments = self.route()
         run, state = Run(task_vars), arguments.get("state", "")
         options = member_options(run)
-        if state == "configured":
+        if state in action.NO_LOG_STATES:
             require_no_log(self)
         with secrets_hidden(run):
             options.update(action.secret_options(run, state))

@@ -11,6 +11,7 @@ import typing as t
 from unittest import mock
 
 import pytest
+from ansible.errors import AnsibleActionFail
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import member as member_action
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
@@ -78,3 +79,14 @@ def test_member_runs_a_moved_state_in_its_module(name: str, state: str, monkeypa
     spec = read_spec(name)
     assert result["module"] == f"{PREFIX}{name}" and state in spec["state"]["choices"]
     assert result["arguments"] == {**dict.fromkeys(spec, "given"), "state": state}
+
+
+@pytest.mark.parametrize("action_class", [member_action.ActionModule, member_action.member_files.ActionModule])
+def test_configuration_files_are_sent_only_with_no_log(action_class: type) -> None:
+    task_vars, execute = variables(), mock.Mock(return_value={})
+    task_vars["discovery_chain"]["cluster"] = ARGUMENTS["cluster"]
+
+    with pytest.raises(AnsibleActionFail, match="requires no_log"):
+        make(action_class, {"state": "configured", "files": "secret"}, execute).run(task_vars=task_vars)
+
+    execute.assert_not_called()
