@@ -36,4 +36,4 @@
 - name: Check the settings for after the rollback
   ansible.builtin.include_tasks:
     file: settings.yml
-  when: discovery_chain.state != 'single' and rollback_cause != 'failed_cutover'
+  when: discovery_chain.state != 'single' and rollback_can_be_refused
