@@ -12,8 +12,8 @@ minor_changes:
 bugfixes:
   - >-
     **A rollback could stop an EVM chain**, if the target's reth was executing a block when the cluster ended. The hosts now remove that
-    block, also on the full nodes and after an aborted cutover. If that fails on the target, a planned rollback aborts. ``status``
-    reports ``abandoned-block`` for a single sequencer or a full node too.
+    block, also on the full nodes and after an aborted cutover. If that fails on the target, a planned rollback aborts.
+  - Corrected result - ``status`` reports ``abandoned-block`` for a single sequencer or a full node too.
   - >-
     **With peered execution clients, a member that was cut off accepted transactions for 30 s**, lost them, and served receipts of an
     abandoned block. Its proxy now holds requests, closes WebSockets and fails ``/evnode-proxy-health`` within 3 s.
@@ -25,4 +25,4 @@ bugfixes:
   - >-
     Corrected result - with peered execution clients, the proxy ignored a loopback port in ``evnode_proxy_ports``. It now takes that
     port, which needs TCP port 9311 open between the members.
-  - For a member with a frozen execution client, ``status`` reports ``execution-silent`` instead of ``follower-lags``.
+  - Corrected result - for a member with a frozen execution client, ``status`` reports ``execution-silent`` instead of ``follower-lags``.

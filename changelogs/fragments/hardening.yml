@@ -10,4 +10,5 @@ minor_changes:
 security_fixes:
   - The service account could put a Jinja template into a printed command, through the chain ID or a path. Ansible
     evaluated it on the controller if the operator ran that command. Such a value is now printed as a placeholder.
-    ``halt`` and ``resume`` print and accept a chain ID with ``_`` in place of each special character.
+  - Corrected result - ``halt`` and ``resume`` print and accept a chain ID with ``_`` in place of each special character, so that it
+    cannot contain a template.

@@ -8,8 +8,8 @@ minor_changes:
     ``evnode_ha_repair_suspended`` and ``evnode_ha_run_lock_age_seconds``.
   - run_lock - add the states ``renewed``, ``begun``, ``finished`` and ``reverted``, and the option ``changes``.
 bugfixes:
-  - During a step that took over a minute, a second run could take over the locks of a live run, and ``status`` reported that run
-    as interrupted.
+  - Corrected result - during a step that took over a minute, ``status`` reported a live run as interrupted, and a second run could
+    take over its locks.
   - After Ctrl-C or the loss of the controller, self-repair stayed suspended until the next run, or for a day after a backup, while
     ``status`` could be silent about it. It now resumes ten minutes after the last renewal, and the output and ``status`` say so.
   - A backup of a halted chain kept ``resume`` from running. ``resume`` now aborts it.
