@@ -118,13 +118,11 @@ def _find_silent_outages(record: Record) -> Iterator[str]:
 
 
 def _find_silently_unserved_clients(record: Record) -> Iterator[str]:
-    """A transaction that is accepted and lost is no service."""
     if not record.requests:
         return
     first, last = min(each.at for each in record.requests), max(each.at + each.seconds for each in record.requests)
-    served = [each.at + each.seconds for each in record.requests if not each.error and not each.is_lost]
     pages = [at for name in _CLIENT_ALERTS for at in record.alerts.get(name, []) if first < at < last]
-    for before, after in itertools.pairwise(sorted([first, *served, *pages, last])):
+    for before, after in itertools.pairwise(sorted([first, *record.list_served_times(), *pages, last])):
         if after - before >= _MAX_SILENTLY_UNSERVED_S:
             yield f"no service for clients and no page for {after - before:.0f} s, {_since(record, before)}"
 

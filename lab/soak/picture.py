@@ -10,6 +10,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from matplotlib.figure import Figure
+from matplotlib.ticker import LogLocator
 
 from lab.soak.record import Record
 
@@ -34,6 +35,8 @@ def draw(record: Record, title: str, path: Path) -> None:
     latency.set_ylabel("Client latency (s)")
     for axes in (blocks, latency):
         axes.yaxis.set_major_formatter("{x:g}")
+    blocks.yaxis.set_minor_locator(LogLocator(subs=(2, 5)))
+    blocks.yaxis.set_minor_formatter("{x:g}")
     latency.legend(loc="upper left", bbox_to_anchor=(1, 1))
     for event in record.events:
         began, ended, healthy = minutes([event.began_at, event.ended_at, event.healthy_at or event.ended_at])

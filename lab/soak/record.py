@@ -84,3 +84,7 @@ class Record:
     alerts: dict[str, list[float]] = field(default_factory=dict)
     usage: list[Usage] = field(default_factory=list)
     problems: list[str] = field(default_factory=list)
+
+    def list_served_times(self) -> list[float]:
+        """Return when each included transaction was accepted. One that is accepted and lost is no service."""
+        return sorted(each.at + each.seconds for each in self.requests if not each.error and not each.is_lost)

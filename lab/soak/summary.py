@@ -14,14 +14,22 @@ from typing import NamedTuple
 from lab.soak.checks import HELD_S
 from lab.soak.record import Event, Record
 
-_COLUMNS = ("Event", "Count", "Median downtime", "Max downtime", "Longest wait", "Failed requests", "Transactions lost")
+_COLUMNS = (
+    "Event", "Count", "Median downtime", "Max downtime", "Longest wait", "Longest time without service",
+    "Failed requests", "Transactions lost",
+)  # fmt: skip
 
 
 class Cost(NamedTuple):
-    """`downtime_s`: the longest interval between two blocks."""
+    """`downtime_s`: the longest interval between two blocks.
+
+    `unserved_s`: the same for two transactions that were accepted and included. A wallet sends one at a time, so
+    neither its waits nor its failed requests show how long it had no service.
+    """
 
     downtime_s: float
     longest_wait_s: float
+    unserved_s: float
     failed: int
     lost: int
 
@@ -42,11 +50,15 @@ def _name(event: Event) -> str:
 
 
 def _measure(record: Record, start: float, end: float) -> Cost:
-    intervals = [after - before for before, after in itertools.pairwise(record.block_times) if start <= before < end]
+    def find_longest_interval(times: list[float]) -> float:
+        intervals = (after - before for before, after in itertools.pairwise(times) if start <= before < end)
+        return max(intervals, default=math.inf)
+
     requests = [request for request in record.requests if start <= request.at < end]
     return Cost(
-        downtime_s=max(intervals, default=math.inf),
+        downtime_s=find_longest_interval(record.block_times),
         longest_wait_s=max((request.seconds for request in requests), default=0.0),
+        unserved_s=find_longest_interval(record.list_served_times()),
         failed=sum(bool(request.error) for request in requests),
         lost=sum(request.is_lost for request in requests),
     )
@@ -59,6 +71,7 @@ def _format_cells(costs: list[Cost]) -> list[str]:
         f"{statistics.median(downtimes):.1f} s",
         f"{max(downtimes):.1f} s",
         f"{max(cost.longest_wait_s for cost in costs):.1f} s",
+        f"{max(cost.unserved_s for cost in costs):.1f} s",
         str(sum(cost.failed for cost in costs)),
         str(sum(cost.lost for cost in costs)),
     ]

@@ -145,18 +145,19 @@ def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_r
     events = [Event("migration", 90), KILL, Event("kill", 110, "node-2", hits_leader=True)]
     block_times = [at for at in range(90, 130) if at not in (101, 111, 120, 121, 122)]
     requests = [Request(91, 6.0, "status 502", is_lost=False), *lost_at(99), Request(120, 3.5, None, is_lost=False)]
+    requests += [Request(at, 0, None, is_lost=False) for at in (90, 96, 98, 105, 108, 125)]
     assert format_table(Record(False, events, block_times, requests)).splitlines()[2:] == [
-        "| kill of the leader | 2 | 3.0 s | 4.0 s | 3.5 s | 0 | 1 |",
-        "| migration | 1 | 1.0 s | 1.0 s | 6.0 s | 1 | 0 |",
+        "| kill of the leader | 2 | 3.0 s | 4.0 s | 3.5 s | 15.5 s | 0 | 1 |",
+        "| migration | 1 | 1.0 s | 1.0 s | 6.0 s | 6.0 s | 1 | 0 |",
     ]
 
 
 def test_the_summary_lists_faults_of_the_wallets_member_separately():
     own, other = SimpleNamespace(name="node-1"), SimpleNamespace(name="node-2")
     events = [build_event("kill", Target(None, [], host, host, None), at, own) for at, host in ((10, own), (20, other))]
-    assert format_table(Record(True, events, list(range(30)), lost_at(10))).splitlines()[2:] == [
-        "| kill of the leader | 1 | 1.0 s | 1.0 s | 0.0 s | 0 | 0 |",
-        "| kill of the leader, at the wallet's member | 1 | 1.0 s | 1.0 s | 0.0 s | 0 | 1 |",
+    assert format_table(Record(True, events, list(range(30)), unserved(10, 14, None))).splitlines()[2:] == [
+        "| kill of the leader | 1 | 1.0 s | 1.0 s | 0.0 s | 1.0 s | 0 | 0 |",
+        "| kill of the leader, at the wallet's member | 1 | 1.0 s | 1.0 s | 0.0 s | 5.0 s | 0 | 4 |",
     ]
 
 
