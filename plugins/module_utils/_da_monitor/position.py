@@ -14,7 +14,7 @@ from .._node.da_position import find_start_height
 from .._node.rpc import NodeClient, RpcError
 from .._system.paths import CONFIG_DIR
 from .._types.mode import Mode
-from .request import send_request
+from .request import has_recent_repair_request, send_request
 
 POLL_INTERVAL_S = 60.0  # an older position only makes the node read a few more DA heights
 
@@ -31,5 +31,5 @@ def update_position(unit: str, node: NodeClient, settings: DaSettings) -> None:
         height = None if has_start_height(unit) else find_start_height(node, settings)
     except RpcError:
         return
-    if height != read_start_height(unit):
+    if height != read_start_height(unit) and not has_recent_repair_request(unit):
         send_request(unit, height)

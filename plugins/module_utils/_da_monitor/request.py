@@ -15,12 +15,15 @@ from .._system.json_text import parse_json
 from .._system.service_names import DA_MONITOR, runtime_directory
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK
+from .turns import SLOT_S
 
 FROZEN = "its DA-included height is frozen"
 NOT_PUBLISHING = "it cannot publish to the DA layer"
 CLIENT_AHEAD = "its node does not sync, and its execution client may have an abandoned block"
 UNSERVED = "clients get no answer while it leads"
 CAUSES = (FROZEN, NOT_PUBLISHING, CLIENT_AHEAD, UNSERVED)
+MAX_AGE_S = SLOT_S
+"""The repair unit starts no repair for an older request."""
 _MAX_BYTES = 1024
 
 
@@ -44,6 +47,12 @@ def request_path(unit: str) -> TrustedPath:
 def send_request(unit: str, start_height: int | None, cause: str | None = None, successor: str | None = None) -> None:
     request = Request(SYSTEM_CLOCK.monotonic(), start_height, cause, successor)
     write_atomic(request_path(unit), json.dumps(request._asdict()).encode(), mode=0o644)
+
+
+def has_recent_repair_request(unit: str) -> bool:
+    """Return whether the repair unit may still have to read the file, so that another request would cancel a repair."""
+    request = read_request(unit)
+    return bool(request and request.cause and 0 <= SYSTEM_CLOCK.monotonic() - request.at <= MAX_AGE_S)
 
 
 def read_request(unit: str) -> Request | None:
