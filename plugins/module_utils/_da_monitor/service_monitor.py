@@ -49,11 +49,11 @@ class ServiceMonitor:
         elif view.unserved_s < SLOW_S and now - self._elected_at >= _PROVEN_AFTER_S:
             self._is_proven = True
         # Until their next request, the members still count the outage of the previous leader.
-        if now - self._elected_at < CALM_S or not view.may_stop(self._config, UNSERVED):
+        if now - self._elected_at < CALM_S or view.unserved_s < OUTAGE_S:
             self._logged = None
         elif reason:
             self._log(reason)
-        elif now >= max(self._calm_since + CALM_S, self._paused_until):
+        elif view.may_stop(self._config, UNSERVED) and now >= max(self._calm_since + CALM_S, self._paused_until):
             self._request_transfer(view, now)
 
     def _request_transfer(self, view: ClusterView, now: float) -> None:

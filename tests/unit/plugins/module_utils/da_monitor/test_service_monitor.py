@@ -71,6 +71,12 @@ def test_no_transfer_beside_a_member_that_is_down_or_takes_turns(leader, changes
     assert leader.run(["node-2"]) == []
 
 
+def test_a_leader_logs_that_it_stays_because_a_host_is_down(leader, caplog):
+    leader.changes["node-3"] = dict.fromkeys(leader.metrics("node-3"))
+    assert leader.run(["node-2"]) == []
+    assert caplog.text.count("remains the leader: the watch service of node-3 does not respond") == 1
+
+
 @pytest.mark.parametrize(
     ("transfer_term", "since", "expected"),
     [(4, -80, []), (4, 30, []), (4, 200, [(260, "node-1")]), (3, -80, [(20, "node-1")])],
