@@ -492,6 +492,8 @@ def _read_peer(node: NodeClient) -> dict[str, t.Any]:
 def _read_role(node: NodeClient) -> dict[str, t.Any]:
     reply = node.raft_node()
     if reply is None:
+        # A node that exits closes the connection too, and so can another port of one that has not opened its RPC port.
+        node.state()
         return {"raft": False, "leader": None, "node_id": None}
     return {"raft": True, "leader": reply.get("is_leader", False), "node_id": reply.get("node_id")}
 

@@ -133,6 +133,21 @@ def test_the_raft_endpoint_is_not_queried_while_waiting_for_a_node(recorded_node
     assert ("GET", "/raft/node") in node.asked
 
 
+def test_a_port_that_closes_every_connection_is_no_node_without_raft(recorded_node):
+    """In the mode raft, that would count as a single sequencer, and so as a split brain."""
+    node = recorded_node("raft")
+    node.answers.update({request: {"error": "closed"} for request in node.answers})
+    status = ask(node)
+    assert status["raft"] is None and "closed without an answer" in status["reasons"]["raft"]
+
+
+def test_a_member_that_exits_while_it_is_asked_for_its_role_is_no_node_without_raft(recorded_node, monkeypatch):
+    node = recorded_node("raft")
+    monkeypatch.setattr(NodeClient, "raft_node", lambda _client: node.close())
+    status = ask(node)
+    assert status["height"] and status["raft"] is None
+
+
 def test_two_members_give_one_digest_for_one_header(recorded_node):
     follower = recorded_node("follower")
     newest = state_of(follower)["lastBlockHeight"]
