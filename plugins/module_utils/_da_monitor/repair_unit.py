@@ -34,7 +34,7 @@ from .client_repair import repair_client
 from .config import MonitorConfig, RepairConfig
 from .members import ClusterView, read_cluster
 from .position import is_member
-from .request import CAUSES, CLIENT_AHEAD, MAX_AGE_S, UNSERVED, Request, read_request
+from .request import CLIENT_AHEAD, UNSERVED, Request, read_request
 from .turns import SLOT_S
 
 _MAX_CHECK_S = SLOT_S / 2
@@ -51,7 +51,7 @@ def handle_request(config: MonitorConfig, clock: Clock = SYSTEM_CLOCK) -> None:
     if request.cause not in (CLIENT_AHEAD, UNSERVED):
         with contextlib.suppress(HaError):  # a run may be writing the same file
             write_start_height(config.unit, request.start_height)
-    if not config.repair or request.cause not in CAUSES or not 0 <= clock.monotonic() - request.at <= MAX_AGE_S:
+    if not config.repair or not request.asks_for_repair(clock.monotonic()):
         return
     try:
         with lock.hold_for_repair(lock_path(config.unit)):

@@ -22,8 +22,7 @@ NOT_PUBLISHING = "it cannot publish to the DA layer"
 CLIENT_AHEAD = "its node does not sync, and its execution client may have an abandoned block"
 UNSERVED = "clients get no answer while it leads"
 CAUSES = (FROZEN, NOT_PUBLISHING, CLIENT_AHEAD, UNSERVED)
-MAX_AGE_S = SLOT_S
-"""The repair unit starts no repair for an older request."""
+_MAX_AGE_S = SLOT_S
 _MAX_BYTES = 1024
 
 
@@ -39,6 +38,10 @@ class Request(t.NamedTuple):
     cause: str | None = None
     successor: str | None = None
 
+    def asks_for_repair(self, now: float) -> bool:
+        """An old request does not, because the cluster may have changed since."""
+        return self.cause in CAUSES and 0 <= now - self.at <= _MAX_AGE_S
+
 
 def request_path(unit: str) -> TrustedPath:
     return join(runtime_directory(DA_MONITOR, unit), "request.json")
@@ -52,7 +55,7 @@ def send_request(unit: str, start_height: int | None, cause: str | None = None, 
 def has_recent_repair_request(unit: str) -> bool:
     """Return whether the repair unit may still have to read the file, so that another request would cancel a repair."""
     request = read_request(unit)
-    return bool(request and request.cause and 0 <= SYSTEM_CLOCK.monotonic() - request.at <= MAX_AGE_S)
+    return request is not None and request.asks_for_repair(SYSTEM_CLOCK.monotonic())
 
 
 def read_request(unit: str) -> Request | None:
