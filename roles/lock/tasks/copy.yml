@@ -5,7 +5,15 @@
     state: "{{ lock_state }}"
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
-  register: lock_marked
-  # A member that has no part in the copy may be rebooting, and has no lock until the next renewal.
-  failed_when: lock_is_required and lock_marked is failed
-  ignore_unreachable: "{{ not lock_is_required }}"
+  when: lock_is_required
+
+# Such a member may be rebooting, and has no lock until the next renewal.
+- name: Mark the run lock on the members that have no part in the copy as {{ lock_state }}
+  evnode.sequencer_ha.run_lock:
+    state: "{{ lock_state }}"
+    unit: "{{ evnode_unit }}"
+    run: "{{ discovery_chain.run }}"
+  failed_when: false
+  ignore_unreachable: true
+  any_errors_fatal: false # it would override ignore_unreachable
+  when: not lock_is_required

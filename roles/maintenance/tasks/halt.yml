@@ -19,7 +19,13 @@
         take_over: "{{ evnode_take_over }}"
         urgent: true
       register: maintenance_locked
-      failed_when: maintenance_locked.is_busy | default(false)
+      failed_when: false
+      any_errors_fatal: false # it would override ignore_unreachable
+
+    - name: Refuse the halt during another run or a handover
+      ansible.builtin.fail:
+        msg: "{{ maintenance_locked.msg }}"
+      when: maintenance_locked.is_busy | default(false)
 
     - name: Keep the node from starting again
       evnode.sequencer_ha.halt:

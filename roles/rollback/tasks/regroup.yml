@@ -43,7 +43,9 @@
   loop: "{{ discovery_chain.taken_out | dict2items }}"
   run_once: true
   ignore_unreachable: true
+  ignore_errors: true # without it, run_once ends the run at an unreachable host
   failed_when: false # the handover then keeps the other members' clients away from it
+  register: rollback_transferred
   when: >-
     ansible_play_hosts | map('extract', hostvars) | selectattr('rollback_status.status.leader', 'defined')
     | selectattr('rollback_status.status.leader') | list | length == 0
@@ -60,6 +62,7 @@
   loop: "{{ discovery_chain.taken_out | dict2items }}"
   run_once: true
   ignore_unreachable: true
+  ignore_errors: true # without it, run_once ends the run at an unreachable host
   failed_when: false
   register: rollback_fenced
 - name: List the removed hosts that still have the signing key

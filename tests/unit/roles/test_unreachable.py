@@ -1,0 +1,78 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""A host that may be unreachable does not end the run.
+
+With `run_once` or `any_errors_fatal`, Ansible fails all other hosts in spite of `ignore_unreachable`.
+"""
+
+from __future__ import annotations
+
+import pytest
+import yaml
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
+from tests.unit.plugins.typed_facts import complete
+
+from .runs import CHECKOUT, synced_members
+from .stub_modules import run_with_stubs
+
+UNREACHABLE = {"unreachable": True, "msg": "no route to host"}
+
+
+def stage(name, tasks, **variables):
+    included = str(CHECKOUT / "playbooks" / "tasks" / "stage.yml")
+    return {"include_tasks": included, "vars": {"stage_role": name, "stage_tasks": tasks, **variables}}
+
+
+def lock_answers(second):
+    return {"state=absent": {}, "node-1": {}, "node-2": second, "node-3": {}}
+
+
+@pytest.mark.parametrize("leader", ["node-1", "node-4"])
+def test_a_membership_change_continues_without_the_removed_host(tmp_path, leader):
+    hosts, answers = synced_members(leader=leader, node_config_checked={})
+    hosts["node-1"]["discovery_chain"].update(state="regroup", taken_out={"node-4": "127.0.0.4:5001"}, old=None)
+    tasks = yaml.safe_load((CHECKOUT / "roles" / "rollback" / "tasks" / "regroup.yml").read_text(encoding="utf-8"))
+    # The rollback between these tasks has tests of its own.
+    own = [task for task in tasks if not any("include_" in key for key in task)]
+    for name, variables in hosts.items():
+        variables.update(rollback_status=answers["node_status_info"][name], rollback_cluster={"members": []})
+        variables.update(evnode_sequencer_host="node-1", evnode_intake_ports=[], evnode_block_timeout=1)
+    run = run_with_stubs(tmp_path, own, hosts, {"member": UNREACHABLE})
+    assert len(run.of("member", "leadership_transferred")) == (leader == "node-4")
+    assert "node-4 was removed from the cluster, but could not be reached" in run.shown
+
+
+@pytest.mark.parametrize(
+    ("answer", "stopped"),
+    [
+        (UNREACHABLE, ["node-1", "node-2", "node-3"]),
+        ({"failed": True, "msg": "read-only file system"}, ["node-1", "node-2", "node-3"]),
+        ({"failed": True, "msg": "Another run has the lock.", "is_busy": True}, []),
+    ],
+    ids=["unreachable", "broken", "busy"],
+)
+def test_only_another_run_prevents_a_halt(tmp_path, answer, stopped):
+    hosts, answers = synced_members(leader="node-1", discovery_self={"sequencer": complete(Profile, {"mode": "raft"})})
+    decided = {"members": list(hosts), "stopped": [], "lines": ["halted"], "state": "healthy"}
+    answers |= {"run_lock": lock_answers(answer), "halt": {}, "decide": decided}
+    run = run_with_stubs(tmp_path, [stage("maintenance", "halt")], hosts, answers, code=0 if stopped else 2)
+    assert sorted(call.host for call in run.of("halt", "stopped")) == stopped
+    assert stopped or answer["msg"] in run.shown
+
+
+@pytest.mark.parametrize("answer", [UNREACHABLE, {"failed": True, "msg": "no lock"}], ids=["unreachable", "failed"])
+@pytest.mark.parametrize("source", ["node-1", "node-2"])
+def test_a_copy_needs_only_its_own_members(tmp_path, answer, source):
+    hosts, answers = synced_members(leader="node-1")
+    answers["run_lock"] = lock_answers(answer)
+    marked = stage(
+        "lock", "copy", lock_state="exclusive", lock_is_required=f"{{{{ inventory_hostname == '{source}' }}}}"
+    )
+    after = {"debug": {"msg": "continued on {{ inventory_hostname }}"}}
+    is_needed = source == "node-2"
+    code = (4 if "unreachable" in answer else 2) if is_needed else 0
+    run = run_with_stubs(tmp_path, [marked, after], hosts, answers, code=code)
+    assert run.shown.count("continued on") == (0 if is_needed else 3)
