@@ -32,6 +32,7 @@ def test_every_registered_result_is_read() -> None:
         "lock_released",
         "maintenance_drained",
         "maintenance_recorded",
+        "rollback_transferred",
         "rollback_withdrawn",
     }  # ignore_errors needs a register
     assert REGISTERED - READ_IN_PYTHON - read_in_tasks == only_for_lint
