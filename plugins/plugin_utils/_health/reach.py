@@ -44,16 +44,18 @@ def list_closed_ports(statuses: Mapping[str, Status]) -> list[ClosedPort]:
         ClosedPort(source, target, failed["port"], failed["purpose"])
         for source, reach in _reaches_of(statuses).items()
         for failed in reach["failed"]
-        if (target := running.get(failed["address"])) and _is_closed(failed, statuses[target])
+        if (target := running.get(failed["address"])) and _is_closed(failed, statuses[source], statuses[target])
     ]
 
 
-def _is_closed(failed: FailedConnection, target: Status) -> bool:
+def _is_closed(failed: FailedConnection, source: Status, target: Status) -> bool:
     if not failed["is_refused"]:
         return True
     if failed["purpose"] == HANDOVER:  # nothing listens there between two handovers
         return False
-    return not target["crashes"] and (target["unit_since_s"] or 0) > _STARTING_S
+    # A member that is behind is read later than the others, so its node may have started since the refusal.
+    read_later_s = max(target["read_at"] - source["read_at"], 0)
+    return not target["crashes"] and (target["unit_since_s"] or 0) - read_later_s > _STARTING_S
 
 
 def build_successor_rule(

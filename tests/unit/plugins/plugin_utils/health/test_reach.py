@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.reach import list_closed_ports
 from tests.unit.plugins.action.test_decide import NAMES, read_twice, run_decision
 from tests.unit.plugins.plugin_utils.health.test_health import closing, findings, member, stopped
+from tests.unit.plugins.typed_facts import complete_statuses
 
 PORTS = {"raft": 5001, "handover": 5002, "p2p": 7676, "watch": 9310, "client": 9090, "execution": 30303}
 PROXY = {"ports": [9090], "leaders": ["node-1"], "unreached": {name: [] for name in NAMES}}
@@ -48,6 +50,15 @@ def test_a_refusal_counts_only_if_something_has_to_listen(purpose, since_s, coun
         len(findings(closing(cluster({"node-2": closed("node-3", purpose, is_refused=True)}, unit_since_s=since_s))))
         == count
     )
+
+
+@pytest.mark.parametrize(("since_s", "count"), [(18, 0), (25, 1)])
+def test_a_refusal_counts_only_if_the_node_was_running_at_that_time(since_s, count):
+    """A member that is behind is read last, because ``status`` waits for it to catch up."""
+    source = member("node-2", **reading("node-2", {"node-2": closed("node-3", "p2p", is_refused=True)}))["status"]
+    target = {**source, **reading("node-3", {}), "unit_since_s": since_s, "read_at": source["read_at"] + 12}
+    statuses = complete_statuses({"node-2": source, "node-3": target})
+    assert len(list_closed_ports(statuses)) == count
 
 
 def test_a_watch_service_that_is_turned_off_is_no_closed_port():
