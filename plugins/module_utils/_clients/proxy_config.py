@@ -212,6 +212,7 @@ def _render_clients(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
         f" if {{ so_name -m beg {OWN}- }} !{{ dst_port {ports} }}",
         *_MARK_OWN_RESPONSES,
         *websocket_port,
+        *proxy_evm.remember_leader(proxy),
         *_render_health(proxy, has_local_filters=has_local_filters),
         "    # Two proxies that disagree about the leader would pass a request back and forth.",
         f"    http-request deny deny_status 503 if {{ req.hdr_cnt({_HOP_HEADER}) ge {_MAX_HOPS} }}",
@@ -248,6 +249,7 @@ def _render_relayed(unit: str, proxy: Proxy, backend: str) -> list[str]:
         *_DELAY_DETOURS,
         *(["    default-server on-marked-down shutdown-sessions"] if is_for_websockets else []),
         *prefer_leader(list(ports) if is_for_websockets else []),
+        *(proxy_evm.prefer_newest(proxy, {address: address for address in ports}) if backend == LAST_LEADER else []),
         *(
             f"    server {address} {join_address(address, port)} source {bracket_host(proxy.address)}:0"
             f" track {backend}/{address} {limit_unacknowledged(may_be_held=True)}"

@@ -32,6 +32,8 @@ _WATCH_PORTS, _CLIENT_PORTS = "watch-ports", "client-ports"
 DOWN_AT_START = {_USABLE: 900, _CURRENT: 901, GATE: 902}
 """The backends whose only server, this member, must not count as up before its first check; with their numbers."""
 _LAST_LEADER_S = 30
+_NEWEST = "proc.last_leader"
+"""Names the state backend of the newest leader. An earlier one stays up too, but may have an abandoned block."""
 _BRIDGE_RESTART = "fall 30"
 _FROZEN_CHECKS = 9
 """One per second. They bridge a restart too, and follow the 15 s after which the watch service reports a freeze."""
@@ -52,7 +54,24 @@ def _last_leader_state(number: int) -> str:
 def define_last_leader(proxy: Proxy) -> tuple[list[str], str]:
     """Return the ACL lines, and the condition, for a last leader that can take requests and pass them on."""
     lines = [f"    acl has_last_leader {is_usable(_last_leader_state(each))}" for each in range(len(proxy.members))]
-    return lines, f"has_last_leader {{ {_has_quorum(_WATCH_PORTS, proxy)} }}"
+    lines.append(f"    acl is_newest_unusable var({_NEWEST}),nbsrv eq 0")
+    return lines, f"has_last_leader !is_newest_unusable {{ {_has_quorum(_WATCH_PORTS, proxy)} }}"
+
+
+def remember_leader(proxy: Proxy) -> list[str]:
+    return [
+        f"    http-request set-var({_NEWEST}) str({_last_leader_state(number)}) if {{ {is_up(BACKEND, address)} }}"
+        for number, address in enumerate(proxy.members.values() if proxy.is_peered else ())
+    ]
+
+
+def prefer_newest(proxy: Proxy, servers: dict[str, str]) -> list[str]:
+    """``servers``: their names by member address."""
+    return [
+        f"    use-server {servers[address]} if {{ var({_NEWEST}) -m str {_last_leader_state(number)} }}"
+        for number, address in enumerate(proxy.members.values())
+        if address in servers
+    ]
 
 
 def is_serving(proxy: Proxy) -> str:
@@ -132,6 +151,7 @@ def render_last_leader(proxy: Proxy) -> list[str]:
         *check_watch_service(proxy, client_proxy.LAST_LEADER_ROUTE, options),
         *(f"{server} observe layer4 error-limit 1 on-error mark-down" for server in list_servers(proxy)),
         HOLD,
+        *prefer_newest(proxy, {address: f"{address}-direct" for address in proxy.members.values()}),
     ]
     for number, address in enumerate(proxy.members.values()):
         lines += end_if_frozen(address, address, describe_target(proxy, address), is_usable(_last_leader_state(number)))
@@ -204,6 +224,7 @@ def _render_gate(unit: str, proxy: Proxy, *, has_local_filters: bool) -> list[li
         *define_has_leader("is_connected", proxy),
         f"    acl is_connected {_has_quorum(_WATCH_PORTS, proxy)}",
         *resumption,
+        *remember_leader(proxy),  # also while no client sends anything
         f"    http-request return status 200 if {is_open}",
         f"    http-request return status 404 if is_connected {was_usable}",
         "    # A run can restart all watch services at once.",

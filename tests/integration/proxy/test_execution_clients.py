@@ -119,6 +119,24 @@ def test_a_client_that_is_behind_is_not_used_as_the_last_leader(make_world):
 
 
 @pytest.mark.parametrize("listen", ["wildcard", "loopback"])
+@pytest.mark.parametrize("leaders", ["bc", "cb"])
+def test_the_leader_before_the_last_one_gets_no_requests(make_world, listen, leaders):
+    """Its client may have an abandoned block, and may be about to be stopped for that."""
+    first, last = leaders
+    world = start(make_world, first, is_peered=True, listen=listen)
+    for name in (first, last):
+        world.elect(name)
+        world.a.wait_until("last-leader", world.hosts[name], "UP")
+        assert post(connect_like_nginx(world)) == 202
+    world.elect(None)
+    assert [post(connect_like_nginx(world)) for _request in range(4)] == [202] * 4
+    world.heads[last].is_behind = True
+    world.a.wait_until("last-leader", world.hosts[last], "NOLB")
+    assert get(connect_like_nginx(world), client_proxy.HEALTH_PATH)[0] == 503
+    assert world.receivers() == [first, *[last] * 5]
+
+
+@pytest.mark.parametrize("listen", ["wildcard", "loopback"])
 def test_what_has_state_stays_with_the_called_member(make_world, listen):
     world = start(make_world, "c", listen=listen, **LOCAL_FILTERS)
     websocket = open_websocket(connect_like_nginx(world))
