@@ -5,28 +5,35 @@
   run_once: true
   register: maintenance_scope
 
+# With a mode, the lock is refused during a handover.
+- name: Acquire the run lock on the reachable members
+  evnode.sequencer_ha.run_lock:
+    unit: "{{ evnode_unit }}"
+    run: "{{ discovery_chain.run }}"
+    mode: "{{ discovery_self.sequencer.mode }}"
+    take_over: "{{ evnode_take_over }}"
+    urgent: true
+  register: maintenance_locked
+  failed_when: false
+  ignore_unreachable: true
+  any_errors_fatal: false # it would override ignore_unreachable
+  when: inventory_hostname in maintenance_scope.members
+
+- name: Refuse the halt during another run or a handover
+  ansible.builtin.fail:
+    msg: "{{ maintenance_refusals | first }}"
+  vars:
+    maintenance_refusals: >-
+      {{ ansible_play_hosts | map('extract', hostvars, 'maintenance_locked') | selectattr('is_busy', 'defined')
+         | map(attribute='msg') | list }}
+  run_once: true # with ansible-core 2.16, any_errors_fatal would let the other members stop
+  when: maintenance_refusals | length > 0
+
 # A broken host must not keep the others from stopping. It counts as having missed the halt.
 - name: Stop the members
   ignore_unreachable: true
   when: inventory_hostname in maintenance_scope.members
   block:
-    # With a mode, the lock is refused during a handover.
-    - name: Acquire the run lock on the reachable members
-      evnode.sequencer_ha.run_lock:
-        unit: "{{ evnode_unit }}"
-        run: "{{ discovery_chain.run }}"
-        mode: "{{ discovery_self.sequencer.mode }}"
-        take_over: "{{ evnode_take_over }}"
-        urgent: true
-      register: maintenance_locked
-      failed_when: false
-      any_errors_fatal: false # it would override ignore_unreachable
-
-    - name: Refuse the halt during another run or a handover
-      ansible.builtin.fail:
-        msg: "{{ maintenance_locked.msg }}"
-      when: maintenance_locked.is_busy | default(false)
-
     - name: Keep the node from starting again
       evnode.sequencer_ha.halt:
         state: blocked

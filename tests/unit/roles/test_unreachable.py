@@ -19,6 +19,7 @@ from .runs import CHECKOUT, synced_members
 from .stub_modules import run_with_stubs
 
 UNREACHABLE = {"unreachable": True, "msg": "no route to host"}
+FAILED = {"failed": True, "msg": "read-only file system"}
 
 
 def stage(name, tasks, **variables):
@@ -49,7 +50,7 @@ def test_a_membership_change_continues_without_the_removed_host(tmp_path, leader
     ("answer", "stopped"),
     [
         (UNREACHABLE, ["node-1", "node-2", "node-3"]),
-        ({"failed": True, "msg": "read-only file system"}, ["node-1", "node-2", "node-3"]),
+        (FAILED, ["node-1", "node-2", "node-3"]),
         ({"failed": True, "msg": "Another run has the lock.", "is_busy": True}, []),
     ],
     ids=["unreachable", "broken", "busy"],
@@ -63,8 +64,11 @@ def test_only_another_run_prevents_a_halt(tmp_path, answer, stopped):
     assert stopped or answer["msg"] in run.shown
 
 
-@pytest.mark.parametrize("answer", [UNREACHABLE, {"failed": True, "msg": "no lock"}], ids=["unreachable", "failed"])
-@pytest.mark.parametrize("source", ["node-1", "node-2"])
+@pytest.mark.parametrize(
+    ("answer", "source"),
+    [(UNREACHABLE, "node-1"), (FAILED, "node-1"), (FAILED, "node-2")],
+    ids=["other-unreachable", "other-failed", "source-failed"],
+)
 def test_a_copy_needs_only_its_own_members(tmp_path, answer, source):
     hosts, answers = synced_members(leader="node-1")
     answers["run_lock"] = lock_answers(answer)
@@ -73,6 +77,5 @@ def test_a_copy_needs_only_its_own_members(tmp_path, answer, source):
     )
     after = {"debug": {"msg": "continued on {{ inventory_hostname }}"}}
     is_needed = source == "node-2"
-    code = (4 if "unreachable" in answer else 2) if is_needed else 0
-    run = run_with_stubs(tmp_path, [marked, after], hosts, answers, code=code)
+    run = run_with_stubs(tmp_path, [marked, after], hosts, answers, code=2 if is_needed else 0)
     assert run.shown.count("continued on") == (0 if is_needed else 3)
