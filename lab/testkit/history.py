@@ -245,10 +245,13 @@ def _describe_election(lab: Settings) -> str | None:
     return None if len(leading) == 1 else f"leaders: {leading}"
 
 
-def single_problems(lab: Settings, before: Sequence[Block], *, cluster: bool = False) -> list[str]:
+def single_problems(
+    lab: Settings, before: Sequence[Block], *, cluster: bool = False, own_unit: bool = True
+) -> list[str]:
     """Check that node-1 is the single sequencer again, and produces blocks on top of `before`. Return the problems.
 
     `cluster`: other hosts may have produced some of these blocks.
+    `own_unit`: the operator had a unit there, unlike on a host that a restore has set up.
     """
     host, *others = lab.hosts
     wait_for_height(lab, before[-1].height + PROGRESS_BLOCKS, [host])
@@ -266,7 +269,7 @@ def single_problems(lab: Settings, before: Sequence[Block], *, cluster: bool = F
         problems.append(f"leaders: {leading}")
     unit = lab.layout.unit
     output = machine.execute(host, ["systemctl", "cat", f"{unit}.service"]).stdout
-    if "evnode-ha" in output:
+    if own_unit and "evnode-ha" in output:
         problems.append("node-1's unit is not the operator's own")
     if mode(lab, host) not in (None, "single"):
         problems.append(f"node-1 is in mode {mode(lab, host)}")

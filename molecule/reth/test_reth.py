@@ -193,7 +193,7 @@ def test_a_rollback_unwinds_an_abandoned_block(cluster, controller, note, index)
         outcome = controller.run_tags("rollback")
     assert abandoned, f"the execution client of {host.name} has not executed the extra block"
     assert "abandoned-block" not in outcome.text, outcome.tail()
-    assert history.single_problems(cluster, blocks, cluster=True) == []
+    assert history.single_problems(cluster, blocks, cluster=True, own_unit=False) == []
     history.wait_for_height(cluster, abandoned[-1][0] + history.PROGRESS_BLOCKS, timeout=300)
     events = history.events(cluster, host)[known:]
     assert [event for event in events if event.startswith("unw")] == ["unwinding", "unwound"]
