@@ -645,3 +645,215 @@ releases:
     - unwind.yml
     - upgrade.yml
     release_date: '2027-01-01'
+  1.4.0:
+    changes:
+      bugfixes:
+      - '**A new or replaced host lost the transactions that it accepted before it
+        had its proxy.** With ``evnode_client_proxy``, it now refuses clients until
+        then, also between ``prepare`` and the cutover. So does a restored node until
+        it produces blocks. Without the proxy, the plan of a replacement says to take
+        the address out of service.'
+      - '**A rollback could stop an EVM chain**, if the target''s reth was executing
+        a block when the cluster ended. The hosts now remove that block, also on the
+        full nodes and after an aborted cutover. If that fails on the target, a planned
+        rollback aborts.'
+      - '**With peered execution clients, a member that was cut off accepted transactions
+        for 30 s**, lost them, and served receipts of an abandoned block. Its proxy
+        now holds requests, closes WebSockets and fails ``/evnode-proxy-health`` within
+        3 s.'
+      - '**With** ``node.max_pending_headers_and_data``, **a DA outage caused repeated
+        elections, and lost transactions.** A leader at that limit now stays and keeps
+        accepting, unless another member''s DA node works. Without a watch port, that
+        is unknown, and it stays.'
+      - A backup of a halted chain kept ``resume`` from running. ``resume`` now aborts
+        it.
+      - A backup or a copy of the chain data no longer fails when it cannot mark the
+        run lock on an unreachable member that has no part in it.
+      - A leader that serves no clients logs why self-repair does not transfer leadership,
+        also if the reason is a host that is down.
+      - A member that became unreachable at the start of ``halt`` kept the others
+        from stopping. It now counts as having missed the halt.
+      - A membership change failed after its rollback if a removed host was unreachable,
+        and left a single sequencer. It now creates the new cluster, and names that
+        host.
+      - A membership change transfers leadership away from a member that it removes,
+        whose own clients lost transactions.
+      - A planned transfer triggers no election if its member has lost the leadership
+        in the meantime. That deposed a leader that had not been drained.
+      - A request to a former leader's frozen execution client gets an error within
+        30 s, instead of hanging for ten minutes.
+      - A rollback that was interrupted while its target fetched blocks could not
+        be repeated, and reported a possible split brain.
+      - A rollback without a lost member now lets its target lead first, if the quorum
+        allows it. Its DA-included height could freeze.
+      - AWX - the execution environment installs the versions in ``requirements.txt``.
+        It took the newest ansible-core and cryptography, with which every job began
+        with a deprecation warning.
+      - After Ctrl-C or the loss of the controller, self-repair stayed suspended until
+        the next run, or for a day after a backup, while ``status`` could be silent
+        about it. It now resumes ten minutes after the last renewal, and the output
+        and ``status`` say so.
+      - After a rollback to another member, a former sequencer host that returned
+        made the chain look like an unfinished cluster.
+      - An outage recovery no longer starts members that missed a forced rollback,
+        if another host has recorded that rollback.
+      - Corrected result - ``/leader`` answers 503 while the member's execution client
+        is down or behind its node, and after a restart of that client until the next
+        block. Wallets got used nonces from such a client, and lost their transactions.
+      - Corrected result - ``status`` could take a member that was starting or exiting
+        for a single sequencer, and report ``split-brain``. ``node_status_info`` returns
+        ``raft=false`` only for a node that answers another request.
+      - Corrected result - ``status`` reports ``abandoned-block`` for a single sequencer
+        or a full node too.
+      - Corrected result - an old ``evnode_approved_plan`` no longer refuses ``rollback``,
+        ``remove`` or another action on a single sequencer, or the rest of an approved
+        membership change after its rollback.
+      - Corrected result - at the limit ``node.max_pending_headers_and_data``, ``status``
+        reports ``production-paused`` instead of ``no-block``. A rollback has to be
+        forced there, and runs transfer leadership only if that ends the pause.
+      - Corrected result - during a step that took over a minute, ``status`` reported
+        a live run as interrupted, and a second run could take over its locks.
+      - Corrected result - for a member with a frozen execution client, ``status``
+        reports ``execution-silent`` instead of ``follower-lags``.
+      - Corrected result - with ``evnode_approved_plan``, a membership change, a replacement
+        or a changed setting on a cluster is refused unless the fingerprint is that
+        of its own plan. Any value used to pass. The plan job now always sets the
+        AWX artifact, and a plan on a cluster lists the new settings.
+      - Corrected result - with peered execution clients, the proxy ignored a loopback
+        port in ``evnode_proxy_ports``. It now takes that port, which needs TCP port
+        9311 open between the members.
+      - If ``restart``, ``lead`` or ``drill`` removes an abandoned block, it prints
+        a warning with the block and the member. The report lists it too, in JSON
+        as ``repairs``.
+      - On Ubuntu 26.04, the restart of the node after a crashed handover no longer
+        waits for a flush of all file systems.
+      - On an EVM chain, ``backup``, ``rebuild`` and the rotation of the JWT secret
+        were refused without ``evnode_execution_service``. They now find the client's
+        unit as the migration does.
+      - On systemd 255 and later, preflight and the uninstall no longer report ``unit-not-loaded``
+        because another unit was enabled without a reload, as a snap update does.
+      - The block store copy works if the node runs as root, and root's password is
+        locked or its account has expired.
+      - The plan's "Ports to open" lists the P2P port of the execution clients if
+        they become peers.
+      - The playbook ``remove`` stops an execution client that the collection has
+        installed before it removes the proxy.
+      - The playbook ``resume`` removes an abandoned block from a member that it starts,
+        instead of failing.
+      - The transfer to the first member with a new binary no longer waits 8 s in
+        vain if the DA block time equals the block time.
+      - The update of the DA start height, once a minute, could cancel a self-repair
+        that had just been requested. The repair then started 30 s or one turn later.
+      - With peered execution clients, the proxy could send requests to the leader
+        before the last one, for 30 s after a leader change. That client may have
+        an abandoned block, so it gave outdated answers and could lose a transaction.
+      minor_changes:
+      - '**Self-repair now removes an abandoned block from a reth that you have installed**,
+        usually that of the first sequencer, if ``evnode_execution_service`` names
+        its unit. It stops and starts that unit, and needs no execution client peering
+        for it. If your inventory has both this setting and ``evnode_self_repair``,
+        the next ``repair`` or ``migrate`` turns this on. To withdraw the permission,
+        remove ``evnode_execution_service`` and run ``migrate``. The plan of a migration
+        suggests the setting.'
+      - A member whose host is blank counts as down for ``backup``, ``restart``, ``lead``
+        and ``maintenance``.
+      - A planned leadership transfer waits for a gap between DA submissions with
+        open client ports, and drains shortly before it. Clients used to be held during
+        that whole wait. With 1 s blocks, the median of their longest wait fell from
+        9.6 to 5.7 s.
+      - A restore that finds a later header on the DA layer prints its DA height.
+        If it is forged, ``evnode_restore_accept_fork=header_BLOCK_at_DAHEIGHT`` ignores
+        only that header, and keeps the rest of the DA check.
+      - A rollback can name its target with ``evnode_rollback_to``, and lost members
+        with ``evnode_rollback_lost``. ``evnode_rollback_trust`` can name any member.
+        ``status`` reports ``inventory-outdated`` until the inventory is updated.
+      - A rotation of the JWT secret stops the leader in a gap between DA submissions
+        too.
+      - A run renews its lock on all members while it lives. If it loses the lock,
+        or cannot renew it on a member for five minutes, it stops before its next
+        change, but completes an automatic rollback or revert.
+      - AWX - ``awx/controller.yml`` has new job templates for ``repair``, ``verify``,
+        ``lead``, ``restart``, ``maintenance``, ``halt``, ``resume`` and ``rebuild``,
+        and separate ones for an upgrade, a forced rollback and taking over the run
+        lock. The rollback, the backup and the workflow have surveys, so the workflow
+        can replace a lost host. Load the file again, and grant the permissions in
+        ``awx/README.md``.
+      - AWX - messages in a job name the template to launch and its survey answers,
+        instead of job tags and ``-e`` options.
+      - An unfinished rotation, upgrade or rollout of settings suspends self-repair
+        until a run finishes or reverts it. That includes an upgrade of only some
+        members with ``evnode_restart``.
+      - If the host in ``evnode_sequencer`` is unreachable or blank, ``backup``, ``restart``,
+        ``lead``, ``maintenance``, ``repair`` and its own replacement use another
+        member's records, and need no edit of the inventory.
+      - New setting ``evnode_proxy_local_filters``, off by default and on in the example
+        inventory. With peered execution clients, the member that a client calls serves
+        its filters, WebSockets and ``admin_nodeInfo``, so they survive a leader change.
+        A load balancer must then be sticky.
+      - On an EVM chain, ``127.0.0.1:9311`` also leads to the WebSocket port. With
+        peered execution clients, point nginx at that address, or it bypasses the
+        proxy.
+      - Preflight warns about a reth that keeps its newest blocks only in memory (``execution-in-memory``),
+        which is its default. Set ``--engine.persistence-threshold 0 --engine.memory-block-buffer-target
+        0``. This check and ``execution-rollback`` cover every member's reth, also
+        one that you have installed.
+      - Preflight warns about geth as the execution client (``execution-geth``), because
+        it fails the soak test.
+      - The health check has the notices ``run-active`` and ``unfinished-change``,
+        and the watch service has the metrics ``evnode_ha_repair_suspended`` and ``evnode_ha_run_lock_age_seconds``.
+      - The module ``handover`` has the options ``planned`` and ``client_unit``, and
+        its receipt can have ``abandoned_block``.
+      - The new playbook and tag ``repair`` starts stopped members and restores their
+        files and services, also with a host down. It never starts a migration or
+        changes the members. Use it instead of ``migrate`` in runbooks and scheduled
+        jobs.
+      - The plan of a rolling reboot says that each host's address is unavailable
+        while it boots.
+      - The plans of a rolling restart and of a rollback give the clients' wait beside
+        the downtime, and the output gives both after a leadership transfer. The module
+        ``member`` returns them as ``transfer``.
+      - run_lock - add the states ``renewed``, ``begun``, ``finished`` and ``reverted``,
+        and the option ``changes``.
+      release_summary: This release is for EVM chains with reth, and for recovering
+        a cluster at night, also from AWX or without its first host. It adds the playbook
+        ``repair``. **Upgrade soon:** with 1.3.0, a rollback can stop an EVM chain,
+        a member that is cut off or new can lose the transactions that it accepts,
+        and the service account can put a Jinja template into a printed command. After
+        you install this version, run ``repair`` and then ``preflight``. ``repair``
+        never starts a migration, so it is safe on a chain that was rolled back. With
+        peered execution clients, first set ``evnode_proxy_local_filters``, and afterwards
+        point nginx at ``127.0.0.1:9311``. In AWX, load ``awx/controller.yml`` again.
+        ``docs/operate/upgrade-collection.md`` has all steps. The entries that begin
+        with "Corrected result" can change what your scripts see.
+      security_fixes:
+      - Corrected result - ``halt`` and ``resume`` print and accept a chain ID with
+        ``_`` in place of each special character, so that it cannot contain a template.
+      - The service account could put a Jinja template into a printed command, through
+        the chain ID or a path. Ansible evaluated it on the controller if the operator
+        ran that command. Such a value is now printed as a placeholder.
+    fragments:
+    - 1.4.0.yml
+    - accepted-transactions.yml
+    - approval.yml
+    - awx.yml
+    - evm-clients.yml
+    - false-split-brain.yml
+    - hardening.yml
+    - last-leader.yml
+    - own-reth.yml
+    - repair-request.yml
+    - repair.yml
+    - run-lock.yml
+    - transfer-wait.yml
+    - unreachable-hosts.yml
+    modules:
+    - description: Test and compare a member's node binaries
+      name: member_binary
+      namespace: ''
+    - description: Read, write or validate a member's configuration files
+      name: member_files
+      namespace: ''
+    - description: Restrict a member's Raft port to the other members
+      name: member_firewall
+      namespace: ''
+    release_date: '2027-01-03'
