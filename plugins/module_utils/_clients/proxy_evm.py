@@ -32,8 +32,8 @@ _WATCH_PORTS, _CLIENT_PORTS = "watch-ports", "client-ports"
 DOWN_AT_START = {_USABLE: 900, _CURRENT: 901, GATE: 902}
 """The backends whose only server, this member, must not count as up before its first check; with their numbers."""
 _LAST_LEADER_S = 30
-_NEWEST = "proc.last_leader"
-"""Names the state backend of the newest leader. An earlier one stays up too, but may have an abandoned block."""
+_NEWEST, _NEWEST_ADDRESS = "proc.last_leader", "proc.last_leader_address"
+"""The state backend and the address of the newest leader. An earlier one may have an abandoned block."""
 _BRIDGE_RESTART = "fall 30"
 _FROZEN_CHECKS = 9
 """One per second. They bridge a restart too, and follow the 15 s after which the watch service reports a freeze."""
@@ -60,8 +60,9 @@ def define_last_leader(proxy: Proxy) -> tuple[list[str], str]:
 
 def remember_leader(proxy: Proxy) -> list[str]:
     return [
-        f"    http-request set-var({_NEWEST}) str({_last_leader_state(number)}) if {{ {is_up(BACKEND, address)} }}"
+        f"    http-request set-var({variable}) str({value}) if {{ {is_up(BACKEND, address)} }}"
         for number, address in enumerate(proxy.members.values() if proxy.is_peered else ())
+        for variable, value in ((_NEWEST, _last_leader_state(number)), (_NEWEST_ADDRESS, address))
     ]
 
 
@@ -149,6 +150,8 @@ def render_last_leader(proxy: Proxy) -> list[str]:
         "# So between two leaders they go to the last one, which passes them on. Other clients could be behind.",
         f"backend {LAST_LEADER}",
         *check_watch_service(proxy, client_proxy.LAST_LEADER_ROUTE, options),
+        "    # A retry ignores use-server, so an earlier leader must stop being usable.",
+        f"    http-check send hdr {client_proxy.SUPERSEDED_HEADER} %[srv_name,strcmp({_NEWEST_ADDRESS}),bool]",
         *(f"{server} observe layer4 error-limit 1 on-error mark-down" for server in list_servers(proxy)),
         HOLD,
         *prefer_newest(proxy, {address: f"{address}-direct" for address in proxy.members.values()}),

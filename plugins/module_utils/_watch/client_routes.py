@@ -11,7 +11,14 @@ from __future__ import annotations
 
 import typing as t
 
-from .._member.client_proxy import ALIVE_ROUTE, CURRENT_ROUTE, HEAD_ROUTE, LAST_LEADER_ROUTE, OWN_CLIENT_ROUTE
+from .._member.client_proxy import (
+    ALIVE_ROUTE,
+    CURRENT_ROUTE,
+    HEAD_ROUTE,
+    LAST_LEADER_ROUTE,
+    OWN_CLIENT_ROUTE,
+    SUPERSEDED_HEADER,
+)
 from .client_head import ClientHead
 
 Response = tuple[int, str]
@@ -56,3 +63,10 @@ OF_CLIENT: dict[str, t.Callable[[ClientHead], Response]] = {
     OWN_CLIENT_ROUTE: _check_own_client,
     CURRENT_ROUTE: _check_current,
 }
+
+
+def check_by_role(path: str, headers: str, client: ClientHead, *, is_leader: bool) -> Response:
+    """A proxy ignores 503 from a former leader for 30 s, but acts on 404 at once."""
+    if not is_leader and f"{SUPERSEDED_HEADER}: 1".lower() in headers.lower().splitlines():
+        return 404, "another member has led since\n"
+    return BY_ROLE[path](client, is_leader)

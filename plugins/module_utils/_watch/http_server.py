@@ -119,7 +119,8 @@ class HttpServer:
             status, text = await self._get_response(path)
         elif self._head and path in client_routes.BY_ROLE:
             leader_status, _text = await self._get_response("/leader")
-            status, text = client_routes.BY_ROLE[path](self._head, leader_status == 200 and not self._head.is_behind)
+            is_leader = leader_status == 200 and not self._head.is_behind
+            status, text = client_routes.check_by_role(path, head.decode("latin-1"), self._head, is_leader=is_leader)
         elif self._head and path in client_routes.OF_CLIENT:
             status, text = client_routes.OF_CLIENT[path](self._head)
         elif path in self._list_outage_routes():

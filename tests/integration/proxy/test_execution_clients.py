@@ -57,11 +57,11 @@ def wait_for_health(world, wanted):
     wait_for(wanted, differs, timeout=60, interval=0.1)
 
 
-def wait_until_held(host):
+def wait_until_held(host, server="hold"):
     def is_missing():
         rows = proxy_probe.read_stats(host.name, host.proxy)
         return (
-            None if any(row["svname"] == "hold" and int(row["wretr"]) + int(row["wredis"]) for row in rows) else "none"
+            None if any(row["svname"] == server and int(row["wretr"]) + int(row["wredis"]) for row in rows) else "none"
         )
 
     wait_for("a held request", is_missing, timeout=20, interval=0.1)
@@ -134,6 +134,33 @@ def test_the_leader_before_the_last_one_gets_no_requests(make_world, listen, lea
     world.a.wait_until("last-leader", world.hosts[last], "NOLB")
     assert get(connect_like_nginx(world), client_proxy.HEALTH_PATH)[0] == 503
     assert world.receivers() == [first, *[last] * 5]
+
+
+@pytest.mark.parametrize("listen", ["private", "loopback"])
+def test_a_retry_does_not_reach_the_leader_before_the_last_one(make_world, prefix, listen):
+    first, last = "bc"
+    world = make_world(prefix, is_peered=True, listen=listen)
+    world.elect(first)
+    for member in (world.b, world.c):
+        world.a.wait_until("watch-ports", member, "UP")
+    for name in (first, last):
+        world.elect(name)
+        for host in world.hosts.values():
+            host.wait_until("last-leader", world.hosts[name], "UP")
+            # A proxy that has just started notices the leader only with a request.
+            assert get(host.connect("127.0.0.1", OWN_PORT), client_proxy.HEALTH_PATH)[0] == 200
+        assert post(connect_like_nginx(world)) == 202
+    world.elect(None)
+    for host in world.hosts.values():
+        host.wait_until("last-leader", world.hosts[first], "NOLB")
+    for service in world.hosts[last].services:
+        service.stop()
+    with ThreadPoolExecutor() as pool:
+        held = [pool.submit(post, connect_like_nginx(world)) for _request in range(4)]
+        wait_until_held(*((world.a, "hold") if listen == "private" else (world.hosts[last], "service")))
+        world.elect("a")
+        assert [each.result() for each in held] == [202] * 4
+    assert world.receivers() == [first, last, *"aaaa"]
 
 
 @pytest.mark.parametrize("listen", ["wildcard", "loopback"])

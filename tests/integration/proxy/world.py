@@ -85,7 +85,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         head = self.server.world.heads[self.server.name]
         is_leader = self.server.name == self.server.world.leader and not head.is_behind
         if self.path in client_routes.BY_ROLE:
-            self.reply(client_routes.BY_ROLE[self.path](head, is_leader)[0])
+            self.reply(client_routes.check_by_role(self.path, str(self.headers), head, is_leader=is_leader)[0])
             return
         if self.path in client_routes.OF_CLIENT:
             self.reply(client_routes.OF_CLIENT[self.path](head)[0])

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from unittest import mock
 
 import pytest
@@ -121,3 +122,17 @@ def test_a_member_that_gets_no_blocks_is_current_only_while_the_leader_has_none(
     member.head.poll_leader()
     member.poll(100, 100, 60)
     assert member.status("/client-usable") == expected
+
+
+@pytest.mark.parametrize(("is_leader", "expected"), [(False, [503, 503, 404]), (True, [200, 200, 200])])
+def test_a_former_leader_steps_aside_once_a_proxy_has_seen_a_newer_one(member, monkeypatch, is_leader, expected):
+    monkeypatch.setattr(http_server.LeaderRoute, "accepts_clients", lambda _route: is_leader)
+    member.poll(100, 100)
+
+    async def check(value):
+        reader, writer = asyncio.StreamReader(), mock.Mock(drain=mock.AsyncMock())
+        reader.feed_data(f"GET /last-leader HTTP/1.0\r\nx-evnode-superseded: {value}\r\n\r\n".encode())
+        await member.server._reply(reader, writer)
+        return int(writer.write.call_args.args[0].split()[1])
+
+    assert [asyncio.run(check(value)) for value in ("", "0", "1")] == expected
