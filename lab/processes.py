@@ -48,9 +48,10 @@ def start_time(pid: int) -> int | None:
 def children(pid: int) -> list[int]:
     """Return the PIDs of the direct children of all threads of a process."""
     found: list[int] = []
-    for path in Path(f"/proc/{pid}/task").glob("*/children"):
-        with contextlib.suppress(OSError):
-            found += [int(child) for child in path.read_text(encoding="ascii").split()]
+    with contextlib.suppress(OSError):  # the process, or one of its threads, can exit at any point
+        for path in Path(f"/proc/{pid}/task").glob("*/children"):
+            with contextlib.suppress(OSError):
+                found += [int(child) for child in path.read_text(encoding="ascii").split()]
     return found
 
 
