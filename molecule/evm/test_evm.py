@@ -391,7 +391,7 @@ def test_the_printed_flags_make_the_operators_client_a_peer(
     assert "clients-not-routed" in {reason["id"] for reason in reasons}
     remedies = " ".join(reason["remedy"] for reason in reasons if reason["id"] == "execution-peers")
     wait_for_peers(lab, [0, 1, 1])
-    (flags,) = set(re.findall(r"On node-1, set (.*?) in geth.service", remedies))
+    (flags,) = set(re.findall(r"on node-1, set (.*?) in geth.service", remedies))
     assert flags.endswith(f"--netrestrict={','.join(f'{host.address}/32' for host in lab.hosts)}")
 
     set_operators_flags(lab, flags)

@@ -204,7 +204,10 @@ def _check_peers(run: Run, peers: Mapping[str, PeerStatus]) -> Iterator[Finding]
             remedy = f"Run {typed_command(command)}"
         elif advice := peers[name]["advice"]:
             command = "restart"
-            remedy = f"On {name}, {advice}, and restart that client. Then run {typed_command(command)}"
+            remedy = (
+                f"After a restart, its peers redial within a minute. Otherwise, on {name}, {advice}, and restart that "
+                f"client. Then run {typed_command(command)}"
+            )
         message = (
             f"Its execution client is not a peer of {', '.join(others)}, so transactions may not reach the leader."
         )

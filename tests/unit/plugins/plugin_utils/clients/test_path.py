@@ -224,6 +224,15 @@ def test_one_cause_gives_one_finding():
     assert reasons([{"peers": {"connected": names}} for names in (["c"], ["a", "c"], [])]) == []
 
 
+def test_the_operators_client_is_not_restarted_while_its_peers_may_still_redial():
+    (finding,) = findings(
+        [{"peers": {"advice": "add --trusted-peers"}}, {"peers": {"connected": ["c"]}}, {"peers": {}}]
+    )
+    assert finding.remedy.startswith(
+        "After a restart, its peers redial within a minute. Otherwise, on a, add --trusted"
+    )
+
+
 @pytest.mark.parametrize(
     ("first", "second", "expected"),
     [
