@@ -669,6 +669,9 @@ releases:
         it.
       - A backup or a copy of the chain data no longer fails when it cannot mark the
         run lock on an unreachable member that has no part in it.
+      - A drill could fail with a broken client path after it had restarted an execution
+        client to remove an abandoned block. It now waits up to 90 s for that client's
+        peers to redial.
       - A leader that serves no clients logs why self-repair does not transfer leadership,
         also if the reason is a host that is down.
       - A member that became unreachable at the start of ``halt`` kept the others
@@ -836,6 +839,7 @@ releases:
     - accepted-transactions.yml
     - approval.yml
     - awx.yml
+    - drill-peers.yml
     - evm-clients.yml
     - false-split-brain.yml
     - hardening.yml

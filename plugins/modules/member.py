@@ -55,6 +55,7 @@ options:
         removes the watch service.
       - V(fault_injected) injects O(fault) for ten seconds if this member is the leader. The host ends the fault by
         itself, even if the controller is lost.
+      - V(peers_connected) waits up to 90 s for the execution client's peers. It does not fail if they stay away.
       - V(leadership_transferred) transfers leadership to O(successor) if this member is the leader. This causes a
         downtime of two block times.
       - V(leading) changes nothing. It fails unless this member produces blocks as the leader.
@@ -68,7 +69,7 @@ options:
     type: str
     required: true
     choices: [prepared, installed, inspected, following, sealed, mode_restored, restart_checked, client_found,
-      client_repaired, data_moved, joined, services_installed, guarded, unguarded, fault_injected,
+      client_repaired, data_moved, joined, services_installed, guarded, unguarded, fault_injected, peers_connected,
       leadership_transferred, leading, da_caught_up, cleaned_up, unmanaged, absent, uninstalled]
   role:
     description: V(sequencer) if the host has the original sequencer unit, V(joiner) if the collection creates the unit.

@@ -281,6 +281,15 @@ def inject_fault(member: Member, check: bool) -> StateResult:
     return StateResult([f"{member.service} {member.fault}"] if is_leader else [])
 
 
+def wait_for_peers(member: Member, check: bool) -> StateResult:
+    """Wait for the peers of the execution client. A timeout is no failure."""
+    from .drill import wait_for_client_peers
+
+    if not check:
+        wait_for_client_peers(member)
+    return StateResult([])
+
+
 def give_up_leadership(member: Member, check: bool) -> StateResult:
     """Transfer leadership to ``successor``. On a follower nothing happens."""
     from .transfer_leadership import transfer_leadership
@@ -402,6 +411,7 @@ STATES: dict[str, State] = {
     "guarded": install_guard,
     "unguarded": remove_protections,
     "fault_injected": inject_fault,
+    "peers_connected": wait_for_peers,
     "leadership_transferred": lambda member, check: _report_repairs(give_up_leadership, member, check),
     "leading": check_leading,
     "da_caught_up": wait_for_da,

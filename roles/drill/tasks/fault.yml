@@ -72,6 +72,12 @@
 - name: Check the client path
   when: not ansible_check_mode and evnode_client_parts | length > 0
   block:
+    - name: Wait for the execution client's peers
+      evnode.sequencer_ha.member:
+        state: peers_connected # the removal of an abandoned block restarts the client
+      timeout: 300
+      when: "'peers' in evnode_client_parts"
+
     - name: Query the proxy and the execution client's peers
       evnode.sequencer_ha.node_status_info:
         unit: "{{ evnode_unit }}"

@@ -2,12 +2,13 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""A drill's fault is reverted by a timer, which is started before the fault."""
+"""A drill's fault is reverted by a timer, which is started before the fault. The peers then get time to redial."""
 
 from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_peers import Peers
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import drill
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
@@ -43,3 +44,23 @@ def test_no_fault_is_injected_without_its_recovery_timer(kind: str, expected: li
     assert second[: len(expected)] == expected
     if kind == "cut off":
         assert "ip saddr 10.0.0.2 drop" in second[-1] and "ip6 daddr fd00::2 drop" in second[-1]
+
+
+@pytest.mark.parametrize(
+    ("peers", "connected_at", "waits_s"),
+    [
+        (Peers("reth", {}, None, None), range(999), 1),
+        (Peers("reth", {}, None, None), range(35, 999), 36),
+        (Peers("reth", {}, None, None), [5, *range(70, 999)], 71),
+        (Peers("reth", {}, None, None), [], 90),
+        (Peers("reth", {}, None, None, is_enabled=False), [], 0),
+        (None, [], 0),
+    ],
+    ids=["connected", "restarted", "first dial dropped", "never", "peering turned off", "no peering"],
+)
+def test_the_wait_for_the_execution_clients_peers(monkeypatch, fake_clock, peers, connected_at, waits_s) -> None:
+    start = fake_clock.monotonic()
+    monkeypatch.setattr(drill, "read_peers", lambda *_args: peers)
+    monkeypatch.setattr(Peers, "is_connected_to_all", lambda *_args: fake_clock.monotonic() - start in connected_at)
+    drill.wait_for_client_peers(LEADER, fake_clock)
+    assert fake_clock.monotonic() - start == waits_s
