@@ -281,12 +281,11 @@ def inject_fault(member: Member, check: bool) -> StateResult:
     return StateResult([f"{member.service} {member.fault}"] if is_leader else [])
 
 
-def wait_for_peers(member: Member, check: bool) -> StateResult:
+def wait_for_peers(member: Member, _check: bool) -> StateResult:
     """Wait for the peers of the execution client. A timeout is no failure."""
     from .drill import wait_for_client_peers
 
-    if not check:
-        wait_for_client_peers(member)
+    wait_for_client_peers(member)
     return StateResult([])
 
 
