@@ -1,9 +1,9 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Make the execution client on this host execute a block of its own, with one transaction.
+"""Make the execution client on this host execute a block of its own.
 
-Usage: `python3 extra_block.py ETH_PORT RAW_TRANSACTION`. It prints the block's height and hash, and needs only the
+Usage: `python3 extra_block.py ETH_PORT [RAW_TRANSACTION]`. It prints the block's height and hash, and needs only the
 standard library.
 """
 
@@ -28,7 +28,7 @@ def call(port: int, method: str, *params: Any) -> Any:
     return response["result"]
 
 
-def main(port: int, transaction: str) -> None:
+def main(port: int, transactions: list[str]) -> None:
     head = call(port, "eth_getBlockByNumber", "latest", False)
     attributes = {
         "timestamp": hex(int(head["timestamp"], 16) + 1),
@@ -37,8 +37,8 @@ def main(port: int, transaction: str) -> None:
         "withdrawals": [],
         "parentBeaconBlockRoot": _NO_HASH,
     }
-    print(int(head["number"], 16) + 1, call(port, "testing_commitBlockV1", attributes, [transaction], None))
+    print(int(head["number"], 16) + 1, call(port, "testing_commitBlockV1", attributes, transactions, None))
 
 
 if __name__ == "__main__":
-    main(int(sys.argv[1]), sys.argv[2])
+    main(int(sys.argv[1]), sys.argv[2:])

@@ -90,11 +90,19 @@ def list_unexplained_losses(audit: Audit) -> list[Transaction]:
 class Wallet:
     """Sends up to `rate` transactions a second, one at a time, until its `with` block exits.
 
-    With `tls_port`, it uses the host's front end for both HTTP and WebSockets.
+    With `tls_port`, it uses the host's front end for both HTTP and WebSockets. `poll_s` is the filter's interval.
     """
 
-    def __init__(self, lab: Settings, host: Host, rate: float = 2.0, *, tls_port: int | None = None) -> None:
-        self.host, self._lab, self._interval_s = host, lab, 1 / rate
+    def __init__(
+        self,
+        lab: Settings,
+        host: Host,
+        rate: float = 2.0,
+        *,
+        tls_port: int | None = None,
+        poll_s: float = _POLL_INTERVAL_S,
+    ) -> None:
+        self.host, self._lab, self._interval_s, self._poll_s = host, lab, 1 / rate, poll_s
         self._http_url = f"http://{host.address}:{execution.ETH_PORT}"
         self._ws_url = f"ws://{host.address}:{execution.WS_PORT}"
         if tls_port:
@@ -222,7 +230,7 @@ class Wallet:
 
     def _follow_filter(self, log_filter: t.Any) -> None:
         """Poll until the execution client no longer knows the filter. Any other error leaves it intact."""
-        while not self._stops.wait(_POLL_INTERVAL_S):
+        while not self._stops.wait(self._poll_s):
             try:
                 logs = log_filter.get_new_entries()
             except _REQUEST_ERRORS as error:

@@ -8,15 +8,18 @@ from __future__ import annotations
 import dataclasses
 import re
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+import requests
 
-from lab import execution, fleet, machine
+from lab import execution, fleet, machine, network
 from lab.soak.faults import FAULTS, Target
 from lab.testkit import abandoned_block, evm, halt, history, power, recovery
 from lab.testkit.clients import Client
 from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import Controller
+from lab.testkit.wallet import FILTER, Wallet
 
 pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: RETH_BINARY is not set")
 
@@ -26,6 +29,9 @@ DISK = "loop"
 RATE = 3
 SELF_REPAIR_TIMEOUT_S = 900
 SHARE = "/mnt/share"
+LOCAL_FILTERS = ("-e", '{"evnode_proxy_local_filters": true}')
+UNPROTECTED_S = 1.0
+"""After a failure, the proxy holds filter polls within this time."""
 
 
 @pytest.fixture(scope="module")
@@ -68,6 +74,27 @@ def mount_share(host):
     """A FUSE mount stands in for a network share: neither has O_TMPFILE."""
     script = f"test -e /dev/fuse || mknod /dev/fuse c 10 229; mkdir -p /srv/export {SHARE}; bindfs /srv/export {SHARE}"
     machine.execute(host, ["sh", "-ec", f"{script} </dev/null >/dev/null"])
+
+
+def lead_with_local_filters(cluster, controller):
+    """Make node-1 the leader of a cluster. A rollback returns to it."""
+    host = cluster.hosts[0]
+    controller.run_tags("clients" if history.mode(cluster, host) == "raft" else "all", *LOCAL_FILTERS)
+    if power.wait_for_leader(cluster) != host:
+        controller.run_tags("lead", "-e", f"evnode_leader={host.name}")
+    return host
+
+
+def call_as_client(host, method, *params):
+    """Call a member from outside the cluster, and repeat after status 503."""
+    body = {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}
+    with requests.Session() as session:
+        session.trust_env = False
+        for _attempt in range(5):
+            response = session.post(f"http://{host.address}:{execution.ETH_PORT}", json=body, timeout=40)
+            if response.status_code != 503:
+                break
+    return response.json()["result"]
 
 
 def test_migration(controller, traffic):
@@ -202,3 +229,39 @@ def test_a_rollback_unwinds_an_abandoned_block(cluster, controller, note, index)
     assert abandoned_block.list_replaced(host, abandoned) == [height for height, _hash in abandoned]
     evm.common_block_hash(cluster, evm.wait_for_equal_heads(cluster))
     note(f"rollback with an unwind on {host.name}: {history.max_block_gap_s(cluster, cluster.hosts[0], tip):.1f} s")
+
+
+def test_a_log_filter_gets_the_block_that_replaces_a_failed_leaders_empty_one(cluster, controller):
+    """reth's filter remembers only a height, and reth replaces an empty block without a restart."""
+    leader, others = lead_with_local_filters(cluster, controller), cluster.hosts[1:]
+    log_filter, transaction = call_as_client(leader, "eth_newFilter", {}), abandoned_block.sign_log(leader)
+    with ThreadPoolExecutor() as pool:
+        with abandoned_block.drop_blocks(cluster, leader):
+            time.sleep(UNPROTECTED_S)
+            abandoned = execution.head(leader)
+            first_poll = pool.submit(call_as_client, leader, "eth_getFilterChanges", log_filter)
+            network.partition(cluster, leader, others)
+            sent = execution.call_rpc(others[0], "eth_sendRawTransaction", transaction)
+            power.wait_for_leader(cluster, others)
+        power.wait_for_leader(cluster)
+        logs = first_poll.result() + call_as_client(leader, "eth_getFilterChanges", log_filter)
+    assert abandoned_block.list_replaced(leader, [abandoned]) == [abandoned[0]]
+    assert execution.call_rpc(leader, "eth_getTransactionReceipt", sent)["blockNumber"] == hex(abandoned[0])
+    assert sent in [log["transactionHash"] for log in logs]
+
+
+@pytest.mark.parametrize("stage", ["lead", "rollback"])
+def test_a_log_filter_misses_nothing_when_a_run_abandons_an_empty_block(cluster, controller, note, stage):
+    """The filter is polled faster than the watch service can notice that block."""
+    host = lead_with_local_filters(cluster, controller)
+    arguments = ("-e", f"evnode_leader={cluster.hosts[1].name}") if stage == "lead" else ()
+    with Wallet(cluster, host, rate=5, poll_s=0.05) as wallet:
+        first = wallet.wait_for_delivery()
+        with abandoned_block.empty_at_next_stop(cluster, host) as abandoned:
+            controller.run_tags(stage, *arguments)
+        audit = wallet.finish(host, first)
+    note(f"{stage} with an empty abandoned block: {audit}")
+    (height,) = abandoned_block.list_replaced(host, abandoned)
+    assert execution.call_rpc(host, "eth_getBlockByNumber", hex(height), False)["transactions"]
+    assert audit.missed_logs == []
+    assert FILTER not in [each.stream for each in audit.interruptions]
