@@ -815,6 +815,9 @@ releases:
       - The plans of a rolling restart and of a rollback give the clients' wait beside
         the downtime, and the output gives both after a leadership transfer. The module
         ``member`` returns them as ``transfer``.
+      - With ``evnode_proxy_local_filters``, filter polls wait during a rollback or
+        leadership transfer, and while the member's newest block is not committed.
+        reth's log filter would skip the block that replaces it.
       - run_lock - add the states ``renewed``, ``begun``, ``finished`` and ``reverted``,
         and the option ``changes``.
       release_summary: This release is for EVM chains with reth, and for recovering
@@ -842,6 +845,7 @@ releases:
     - drill-peers.yml
     - evm-clients.yml
     - false-split-brain.yml
+    - filter-polls.yml
     - hardening.yml
     - last-leader.yml
     - own-reth.yml
@@ -860,4 +864,4 @@ releases:
     - description: Restrict a member's Raft port to the other members
       name: member_firewall
       namespace: ''
-    release_date: '2027-01-03'
+    release_date: '2027-01-04'

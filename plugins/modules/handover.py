@@ -192,6 +192,7 @@ from ..module_utils._facts.discovery import fingerprints
 from ..module_utils._handover import launch
 from ..module_utils._handover.settings import Settings
 from ..module_utils._member.client_peers import read_peers
+from ..module_utils._member.client_proxy import has_local_filters
 from ..module_utils._member.drain import MAX_HANDOVER_INTERVAL_S, with_proxy_ports
 from ..module_utils._member.member import profile_of
 from ..module_utils._member.store import member_path
@@ -241,6 +242,7 @@ def build_settings(params: dict[str, t.Any]) -> Settings:
     if params["to"] == "single":
         # Every node restarts before members agree, so allow the time that a node may take to become healthy.
         settings["limits"]["agree"] = params["health"]
+        settings["holds_filter_polls"] = has_local_filters(node["unit"])
     of_sequencer = next(member["address"] for member in params["members"] if member["sequencer"])
     settings.update(
         member=members[params["member"]]["node_id"],

@@ -28,8 +28,9 @@ from .proxy_servers import (
 WEBSOCKETS, LAST_LEADER, GATE = "websockets", "last-leader", "gate"
 IS_WEBSOCKET = "{ req.hdr(upgrade) -i websocket }"
 _USABLE, _CURRENT, _ALIVE = "client-usable", "client-current", "client-alive"
+_COMMITTED, _POLLS = "client-committed", "filter-polls"
 _WATCH_PORTS, _CLIENT_PORTS = "watch-ports", "client-ports"
-DOWN_AT_START = {_USABLE: 900, _CURRENT: 901, GATE: 902}
+DOWN_AT_START = {_USABLE: 900, _CURRENT: 901, GATE: 902, _COMMITTED: 903}
 """The backends whose only server, this member, must not count as up before its first check; with their numbers."""
 _LAST_LEADER_S = 30
 _NEWEST, _NEWEST_ADDRESS = "proc.last_leader", "proc.last_leader_address"
@@ -82,13 +83,23 @@ def is_serving(proxy: Proxy) -> str:
     return is_usable(_last_leader_state(list(proxy.members.values()).index(proxy.address)))
 
 
+def _calls(methods: str) -> str:
+    return f"""req.body -m reg '"method"[[:space:]]*:[[:space:]]*"({methods})"'"""
+
+
 def route_to_own_client(proxy: Proxy) -> list[str]:
     """A filter call waits for this member's client, because no other knows the filter.
 
     A WebSocket waits only while that client may recover: at the leader, it would end with the next leader change.
+
+    A poll also waits for a committed head. reth's filters remember only a height, so they would skip the block that
+    replaces an abandoned one.
     """
+    is_early = f"!{{ {is_usable(_COMMITTED)} }} is_poll"
     return [
-        f"""    acl has_state req.body -m reg '"method"[[:space:]]*:[[:space:]]*"({_HAS_STATE})"'""",
+        f"    acl has_state {_calls(_HAS_STATE)}",
+        f"    acl is_poll {_calls('eth_getFilterChanges')}",
+        *(f"    use_backend {_POLLS}-{port} if {{ dst_port {port} }} {is_early}" for port in proxy.ports),
         *(
             f"    use_backend {OWN_CLIENT_BACKEND}-{port} if {{ dst_port {port} }} {condition}"
             for port in proxy.ports
@@ -105,6 +116,12 @@ def render_own_client(proxy: Proxy, port: int) -> list[str]:
         f"backend {OWN_CLIENT_BACKEND}-{port}",
         *TRACKING,
         f"    server {proxy.address} {target} track {GATE}/{proxy.address} on-marked-down shutdown-sessions",
+        HOLD,
+        "",
+        "# No shutdown-sessions: the response to a poll cannot be fetched again.",
+        f"backend {_POLLS}-{port}",
+        *TRACKING,
+        f"    server {proxy.address} {target} track {_COMMITTED}/{proxy.address}",
         HOLD,
     ]
 
@@ -195,6 +212,7 @@ def render_checks(unit: str, proxy: Proxy, *, has_local_filters: bool) -> list[l
     if has_local_filters:
         route = client_proxy.OWN_CLIENT_ROUTE
         sections.append(_watch(_CURRENT, client_proxy.CURRENT_ROUTE, proxy, own, "fall 1", 500))
+        sections.append(_watch(_COMMITTED, client_proxy.COMMITTED_ROUTE, proxy, own, "fall 1", 200))
     sections.append(_watch(_USABLE, route, proxy, own, _BRIDGE_RESTART, RETRY_MS))
     for number, address in enumerate(proxy.members.values() if proxy.is_peered else ()):
         sections.append(

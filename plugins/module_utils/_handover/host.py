@@ -17,7 +17,7 @@ import typing as t
 from .._member import fence
 from .._member.abandoned_block import is_head_rejected
 from .._member.drain import close_client_ports, wait_for_step_down
-from .._member.drain_mark import set_drained
+from .._member.drain_mark import NOTICE_S, set_drained
 from .._member.incomplete_copy import list_directories
 from .._member.mode import missing_files
 from .._member.seal import newest_block, sealed_state
@@ -143,6 +143,10 @@ class Machine:
     def close_intake(self, token: threading.Event) -> IntakeClosed | Failed:
         """Close the client ports. The coordinator also waits until the accepted transactions are in blocks."""
         settings = self.settings
+        if settings.holds_filter_polls and not settings.intake_ports:
+            set_drained(settings.unit, is_on=True)
+            token.wait(NOTICE_S if settings.leads else 0)
+            return IntakeClosed()
         try:
             if settings.intake_ports:
                 close_client_ports(
@@ -683,6 +687,8 @@ class Machine:
                 self.journal("stale_leaders", {"members": stale_leaders})
 
     def open_intake(self) -> None:
+        if self.settings.holds_filter_polls:
+            set_drained(self.settings.unit, is_on=False)
         if self.settings.intake_ports:
             try:
                 open_intake(self.settings.table, run=self.run)

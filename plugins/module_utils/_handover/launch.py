@@ -52,7 +52,7 @@ def restore_script(settings: Settings) -> str:
             f"rm -- {shlex.quote(settings.client_stopped)} 2>/dev/null && systemctl start --no-block -- {client}"
         )
     lines.append(f"systemctl start --no-block -- {shlex.quote(settings.service)}")
-    if settings.intake_ports:
+    if settings.has_intake:
         lines.append(f"{reopen_script(settings.unit)} 2>/dev/null")
     return "\n".join(["#!/bin/sh", *lines, "exit 0", ""])
 

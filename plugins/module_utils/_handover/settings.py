@@ -62,6 +62,8 @@ class Settings:
     intake_ports: tuple[int, ...] = ()
     intake_required: bool = True
     """Whether the operator configured these ports. Otherwise they are closed on a best-effort basis."""
+    holds_filter_polls: bool = False
+    """Whether the proxy has local filters, and the cluster may end with an abandoned block."""
     lazy: bool = False
     execution_rpc: str = ""
     reth_unit: str = ""
@@ -98,6 +100,11 @@ class Settings:
         return dataclasses.asdict(self)
 
     @property
+    def has_intake(self) -> bool:
+        """Whether any request has to be held or refused during the handover."""
+        return bool(self.intake_ports) or self.holds_filter_polls
+
+    @property
     def plan(self) -> Plan:
         return Plan(
             me=self.member,
@@ -108,7 +115,7 @@ class Settings:
             trust=self.trust,
             floor=self.floor,
             clients=bool(self.execution_rpc),
-            intake=bool(self.intake_ports),
+            intake=self.has_intake,
             max_lag=self.scale_blocks(Plan.max_lag),
             block_time=self.block_time,
             fingerprints=tuple(sorted(self.fingerprints.items())),

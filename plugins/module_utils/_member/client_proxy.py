@@ -25,7 +25,7 @@ READY, NO_LEADER, NO_ANSWER = "proxy ready", "proxy has no leader", "proxy gets 
 NOT_CURRENT = "proxy has no current execution client"
 """The responses at HEALTH_PATH."""
 LAST_LEADER_ROUTE, HEAD_ROUTE, ALIVE_ROUTE = "/last-leader", "/leader-head", "/client-alive"
-OWN_CLIENT_ROUTE, CURRENT_ROUTE = "/client-usable", "/client-current"
+OWN_CLIENT_ROUTE, CURRENT_ROUTE, COMMITTED_ROUTE = "/client-usable", "/client-current", "/client-committed"
 """The routes of the watch service for its member's execution client."""
 SUPERSEDED_HEADER = "X-Evnode-Superseded"
 """In a proxy's check, it is 1 if the newest leader that the proxy has seen is another member."""

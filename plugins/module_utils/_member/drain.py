@@ -23,8 +23,8 @@ from .._system.procfs import ESTABLISHED, SYN_RECEIVED, tcp_sockets
 from .._system.socket_priority import LOCAL_SERVICE
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .client_peers import read_peers
-from .client_proxy import Proxy, read_proxy
-from .drain_mark import reopen_ports, reopen_script, set_drained
+from .client_proxy import Proxy, has_local_filters, read_proxy
+from .drain_mark import NOTICE_S, reopen_ports, reopen_script, set_drained
 
 MAX_HANDOVER_INTERVAL_S = 5.0
 """By default a handover drains no chain with longer gaps between blocks: it keeps all members closed for several."""
@@ -162,12 +162,26 @@ def drain_clients(
 ) -> t.Iterator[bool]:
     """Drain, and reopen the ports at the end. Yields the result of ``begin_drain``."""
     if not drain.ports:
-        yield True
+        with _hold_filter_polls(drain.unit, clock):
+            yield True
         return
     try:
         yield begin_drain(drain, node, run, clock)
     finally:
         end_drain(drain.unit, run)
+
+
+@contextlib.contextmanager
+def _hold_filter_polls(unit: str, clock: Clock) -> t.Iterator[None]:
+    if not has_local_filters(unit):
+        yield
+        return
+    try:
+        set_drained(unit, is_on=True)
+        clock.sleep(NOTICE_S)
+        yield
+    finally:
+        set_drained(unit, is_on=False)
 
 
 def begin_drain(drain: Drain, node: NodeClient | None = None, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> bool:

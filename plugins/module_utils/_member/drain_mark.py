@@ -2,7 +2,10 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Mark a drain for the watch service, which cannot read nftables rules. Held requests are then no outage."""
+"""Mark a drain for the watch service, which cannot read nftables rules. Held requests are then no outage.
+
+With local filters, the mark also makes the proxy hold filter polls. So a planned stop sets it even with open ports.
+"""
 
 from __future__ import annotations
 
@@ -18,6 +21,8 @@ from .._system.process import Runner
 from .._system.trusted_path import TrustedPath, join
 from . import client_proxy
 
+NOTICE_S = 1.0
+"""The proxy acts on the mark within this time."""
 _MAX_AGE_S = 120.0
 """Longer than any drain. The mark remains if the operator reopens the ports."""
 

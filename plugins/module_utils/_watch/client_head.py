@@ -11,6 +11,7 @@ import logging
 import math
 
 from .._member.client_proxy import HEAD_ROUTE, read_proxy
+from .._member.drain_mark import is_drained
 from .._node.execution import DownError, ExecutionClient, ExecutionError, RefusedError
 from .._node.http_client import request
 from .._node.lag import max_lag
@@ -45,6 +46,7 @@ class ClientHead:
         self._down_at_height: int | None = None
         """The node's height when the client was last down, until the node has the next block."""
         self._incomplete_at = -math.inf
+        self._is_stored = False
         self.height: int | None = None
         """The last height that the client has reported."""
         self.is_behind = False
@@ -66,6 +68,8 @@ class ClientHead:
         except ExecutionError:
             return  # slow, or at its connection limit
         previous, self.height = self.height, height
+        # A head that the node has not stored by the next poll, or by its exit, may be an abandoned block.
+        self._is_stored = self._stored >= (height if previous is None or stored is None else min(previous, height))
         if height < self._stored or stored is None:
             self._incomplete_at = self._clock.monotonic()
         if height < self._stored:
@@ -73,9 +77,8 @@ class ClientHead:
             return
         self._usable_at = self._clock.monotonic()
         self._set_behind("it has restarted" if self._awaits_block() else None)
-        # A head that the node has not stored by the next poll may be an abandoned block.
-        is_stored = stored is not None and stored >= (height if previous is None else min(previous, height))
-        if is_stored and self._leader_height - height <= max_lag((self._config.cluster or {}).get("block_time_s")):
+        is_in_sync = self._leader_height - height <= max_lag((self._config.cluster or {}).get("block_time_s"))
+        if stored is not None and self._is_stored and is_in_sync:
             self._current_at = self._usable_at
 
     def _awaits_block(self) -> bool:
@@ -126,6 +129,10 @@ class ClientHead:
 
     def is_current(self) -> bool:
         return not self.is_behind and self._clock.monotonic() - self._current_at < _SLOW_S
+
+    def may_be_replaced(self) -> bool:
+        """Return whether the head may be an abandoned block, or may become one in a planned stop."""
+        return not self._is_stored or is_drained(self._config.unit)
 
     def was_current(self) -> bool:
         """Return whether the head was current within RESTART_GRACE_S. A service that has just started assumes so."""

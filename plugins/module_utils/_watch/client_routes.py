@@ -13,6 +13,7 @@ import typing as t
 
 from .._member.client_proxy import (
     ALIVE_ROUTE,
+    COMMITTED_ROUTE,
     CURRENT_ROUTE,
     HEAD_ROUTE,
     LAST_LEADER_ROUTE,
@@ -53,6 +54,10 @@ def _check_current(client: ClientHead) -> Response:
     return (200, "current\n") if client.is_current() else (503, "not current\n")
 
 
+def _check_committed(client: ClientHead) -> Response:
+    return (503, "its head may be replaced\n") if client.may_be_replaced() else (200, "committed\n")
+
+
 BY_ROLE: dict[str, t.Callable[[ClientHead, bool], Response]] = {
     LAST_LEADER_ROUTE: _check_last_leader,
     ALIVE_ROUTE: _check_alive,
@@ -62,6 +67,7 @@ BY_ROLE: dict[str, t.Callable[[ClientHead, bool], Response]] = {
 OF_CLIENT: dict[str, t.Callable[[ClientHead], Response]] = {
     OWN_CLIENT_ROUTE: _check_own_client,
     CURRENT_ROUTE: _check_current,
+    COMMITTED_ROUTE: _check_committed,
 }
 
 

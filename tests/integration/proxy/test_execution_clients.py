@@ -209,6 +209,23 @@ def test_a_filter_call_waits_for_a_client_that_is_not_current(make_world, monkey
     assert world.receivers() == ["a"]
 
 
+@pytest.mark.parametrize("listen", ["wildcard", "loopback"])
+def test_only_a_filter_poll_waits_for_a_committed_head(make_world, listen):
+    world = start(make_world, "a", listen=listen, **LOCAL_FILTERS)
+    world.a.wait_until("client-committed", world.a, "UP")
+    websocket, poll = open_websocket(connect_like_nginx(world)), call("eth_blockNumber", "eth_getFilterChanges")
+    world.heads["a"].is_ahead = True
+    world.a.wait_until("client-committed", world.a, "DOWN")
+    with ThreadPoolExecutor() as pool:
+        held = pool.submit(post, connect_like_nginx(world), poll)
+        wait_until_held(world.a)
+        assert [post(connect_like_nginx(world), body) for body in (b"tx", call("eth_newFilter"))] == [202, 202]
+        assert (len(world.received), ask_name(websocket)) == (2, "a")
+        world.heads["a"].is_ahead = False
+        assert held.result() == 202
+    assert [(each.member, each.port, each.body) for each in world.received[2:]] == [("a", PORTS[0], poll)]
+
+
 def test_a_websocket_survives_a_restart_of_all_watch_services(make_world):
     world = start(make_world, "c", **LOCAL_FILTERS)
     websocket = open_websocket(world.connect())

@@ -61,6 +61,10 @@ class ClientHead:
     """What the watch service of a member knows about its execution client."""
 
     height, is_behind, is_frozen, is_stale, is_unconfirmed = 1, False, False, False, False
+    is_ahead = False
+
+    def may_be_replaced(self):
+        return self.is_ahead
 
     def is_recovering(self):
         return self.is_behind and not self.is_frozen

@@ -58,6 +58,13 @@ def test_client_ports_are_closed(configured, ports, required):
     assert (settings.intake_ports, settings.intake_required) == (ports, required)
 
 
+@pytest.mark.parametrize("has_filters", [True, False])
+def test_a_rollback_holds_the_polls_of_local_filters(monkeypatch, has_filters):
+    monkeypatch.setattr(handover, "has_local_filters", lambda _unit: has_filters)
+    settings = handover.build_settings({**GIVEN, "to": "single", "intake_ports": []})
+    assert settings.holds_filter_polls is has_filters
+
+
 def test_lazy_chain_gets_a_timeout_that_covers_its_interval():
     plain, lazy = (
         handover.build_settings({**GIVEN, "intake_ports": [], "profile": {**PROFILE, "longest_interval_s": longest}})

@@ -185,6 +185,18 @@ def test_intake_stays_closed_until_accepted_transactions_are_in_blocks(scene):
     assert env.node.commands.count(f"nft delete table inet {env.settings.table}") == 1
 
 
+@pytest.mark.parametrize(("name", "wait_s"), [("node-1", host.NOTICE_S), ("node-2", 0)])
+def test_filter_polls_are_held_although_the_ports_stay_open(scene, monkeypatch, name, wait_s):
+    env, calls = scene(name, "single", holds_filter_polls=True), mock.Mock()
+    monkeypatch.setattr(host, "set_drained", calls.mark)
+    assert env.settings.plan.intake
+    assert env.host.close_intake(calls) == IntakeClosed()
+    assert calls.mock_calls == [mock.call.mark(env.settings.unit, is_on=True), mock.call.wait(wait_s)]
+    assert env.host.back() == Returned()
+    assert calls.mark.call_args == mock.call(env.settings.unit, is_on=False)
+    assert not [text for text in env.node.commands if text.startswith("nft")]
+
+
 def test_short_stall_of_a_fast_chain_does_not_abort_the_cutover(scene, monkeypatch):
     env, heights = scene(scrape_interval=0), [5, 5, 5, 5, 7]
     monkeypatch.setattr(host, "boot_clock", lambda: 100.0 - len(heights))  # a second for each poll

@@ -39,3 +39,15 @@ def test_the_timer_of_a_drain_whose_process_has_died(tmp_path, monkeypatch):
     output = subprocess.check_output(run_after.call_args.args[2], env={"PATH": f"{tmp_path}:/bin"}, text=True)
     assert output == f"delete table inet {drain.intake_table('chain')}\n"
     assert not drain_mark.is_drained("chain")
+
+
+@pytest.mark.parametrize("has_filters", [True, False])
+def test_a_stop_with_open_ports_is_marked_early_enough_for_local_filters(monkeypatch, has_filters):
+    drain_mark.set_drained("chain", is_on=False)
+    monkeypatch.setattr(drain, "has_local_filters", lambda _unit: has_filters)
+    waits = []
+    clock = mock.Mock(sleep=lambda seconds: waits.append((seconds, drain_mark.is_drained("chain"))))
+    with pytest.raises(SystemExit), drain.drain_clients(drain.Drain("chain", [], "", "", 0, 0), clock=clock):
+        raise SystemExit
+    assert waits == ([(drain_mark.NOTICE_S, True)] if has_filters else [])
+    assert not drain_mark.is_drained("chain")

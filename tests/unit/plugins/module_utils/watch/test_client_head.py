@@ -111,7 +111,25 @@ def test_the_head_counts_as_current_for_the_time_of_a_restart(member, node, clie
 def test_a_client_that_always_executes_the_next_block_is_current(member):
     for height in range(100, 160):
         member.poll(height, height + 1)
-    assert member.status("/client-current") == 200
+    assert [member.status("/client-current"), member.status("/client-committed")] == [200, 200]
+
+
+@pytest.mark.parametrize(("node", "polls"), [(100, 2), (NO_NODE, 1)], ids=["no quorum", "its node has exited"])
+def test_a_head_that_the_node_has_not_stored_is_not_committed(member, node, polls):
+    assert member.status("/client-committed") == 503
+    member.poll(100, 100)
+    member.poll(node, 100)
+    assert member.status("/client-committed") == 200
+    member.poll(node, 101, polls)
+    assert member.status("/client-committed") == 503
+    member.poll(101, 101)
+    assert member.status("/client-committed") == 200
+
+
+def test_no_head_counts_as_committed_during_a_planned_stop(member, monkeypatch):
+    member.poll(100, 100)
+    monkeypatch.setattr(client_head, "is_drained", lambda _unit: True)
+    assert [member.status("/client-committed"), member.status("/client-current")] == [503, 200]
 
 
 @pytest.mark.parametrize(("reply", "expected"), [((200, b"106\n"), 503), ((200, b"105\n"), 200), ((503, b"no"), 200)])
