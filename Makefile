@@ -222,10 +222,15 @@ unit-systemd:
 	if [ ! -x "$$python" ]; then python=$(BIN)/python; fi
 	$(NICE) $$python $(PYTEST) $(IN_SYSTEMD)
 
-# With the main Python only.
-.PHONY: unit-fast
-unit-fast:
-	$(NICE) $(BIN)/python $(PYTEST) -rfE $$(sed -n 's|^[a-z].*|--ignore=tests/unit/&|p' tests/unit/slow.txt)
+# With the main Python only. In two processes, or a core is idle once the migration of `make test` has ended.
+UNITS_FAST := unit-fast-members unit-fast-controller
+PART_members := tests/unit/plugins/module_utils
+PART_controller := --ignore=$(PART_members)
+
+.PHONY: unit-fast $(UNITS_FAST)
+unit-fast: $(UNITS_FAST)
+$(UNITS_FAST): unit-fast-%:
+	$(NICE) $(BIN)/python $(PYTEST) -rfE $(PART_$*) $$(sed -n 's|^[a-z].*|--ignore=tests/unit/&|p' tests/unit/slow.txt)
 
 .PHONY: unit-oldest unit-next
 unit-oldest unit-next: unit-%:
@@ -272,7 +277,7 @@ SUITE := NICE='nice -n 10' $(BIN)/python -m lab.suite
 .PHONY: test
 test: $(VENV)/.ready ## run the fast unit tests and, as root, one migration with its rollback
 	.ci/tools lab
-	$(SUITE) --if-lab migration unit-fast
+	$(SUITE) --if-lab migration $(UNITS_FAST)
 
 .PHONY: migration
 migration: standin
