@@ -33,8 +33,8 @@ PACKAGES = "haproxy"
 OLDER_IMAGE = Spec("12")
 RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
-OLDEST, NEWEST = "cc0d223", "e0aeada"
-WITH_HALT = ("e5f46b8", NEWEST)
+OLDEST, NEWEST = "cc0d223", "dbba0b4"
+WITH_HALT = ("e5f46b8", "e0aeada", NEWEST)
 WITH_PROXY = ("2d1b2e4", *WITH_HALT)
 # The commits that can write a backup.
 WITH_BACKUP = ("06dca0a", *WITH_PROXY)
