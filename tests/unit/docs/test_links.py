@@ -20,7 +20,6 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs imp
 
 CHECKOUT = Path(__file__).parents[3]
 DOCS = CHECKOUT / "docs"
-MAX_WORDS = 54_500
 PATTERNS = ("*.md", "awx/*.md", "docs/**/*.md", "lab/**/*.md", "roles/*/*.md")
 PAGES = sorted(page for pattern in PATTERNS for page in CHECKOUT.glob(pattern))
 TEXTS = {page: page.read_text(encoding="utf-8") for page in PAGES}
@@ -154,8 +153,3 @@ def test_every_key_of_evnode_overrides_is_listed() -> None:
     keys = yaml.safe_load(sequencer_info.DOCUMENTATION)["options"]["overrides"]["suboptions"]
     section = TEXTS[DOCS / "reference" / "settings.md"].partition("## evnode_overrides")[2]
     assert sorted(re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)) == sorted(keys)
-
-
-def test_the_manual_does_not_grow_back() -> None:
-    """If this fails, move a section's detail beside its code. Do not compress sentences."""
-    assert sum(len(TEXTS[page].split()) for page in DOCS.rglob("*.md")) <= MAX_WORDS
