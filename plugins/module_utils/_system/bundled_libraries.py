@@ -28,7 +28,6 @@ _RPATH = f"$ORIGIN/{LIBRARY_DIR}".encode()
 """The library search path: a directory next to the binary."""
 _MAX_TOTAL_BYTES = 256 << 20
 # The ELF program headers and the loader's path are at the start of a binary.
-_HEAD_BYTES = 4096
 # ELF program header types, and tags of the dynamic section (elf(5)).
 _PT_LOAD, _PT_DYNAMIC, _PT_INTERP = 1, 2, 3
 _DT_STRTAB, _DT_SONAME, _DT_RPATH, _DT_DEBUG, _DT_RUNPATH = 5, 14, 15, 21, 29
@@ -49,8 +48,9 @@ class _Header(t.NamedTuple):
 
 def loader_of(pid: int) -> str:
     """Return the dynamic loader of a running process; empty for a static binary, which runs on any host."""
-    with open(f"/proc/{pid}/exe", "rb") as binary:
-        return loader_in(binary.read(_HEAD_BYTES))
+    # patchelf moves the loader's path to the end of the file.
+    with open(f"/proc/{pid}/exe", "rb") as binary, mmap.mmap(binary.fileno(), 0, access=mmap.ACCESS_READ) as content:
+        return loader_in(content)
 
 
 def loader_in(content: bytes | mmap.mmap) -> str:

@@ -90,3 +90,16 @@ def test_a_file_that_cannot_be_relocated_is_rejected() -> None:
     for content in (b"", b"#!/bin/sh\n" * 20, b"\x7fELF\x02\x01" + b"\xff" * 200):
         with pytest.raises(bundled_libraries.LibrariesError):
             bundled_libraries.relocate(content, "/usr/local/lib/chain/evm")
+
+
+def test_a_loader_at_the_end_of_the_file_is_found(tmp_path: Path) -> None:
+    """As after patchelf. Such a client was taken for a static one, and did not get its image."""
+    content, binary = Path(shutil.which("cat") or "").read_bytes(), tmp_path / "cat"
+    loader = bundled_libraries.loader_in(content)
+    libraries = Path(bundled_libraries.library_dir(str(binary)))
+    libraries.mkdir()
+    (libraries / Path(loader).name).symlink_to(loader)
+    binary.write_bytes(bundled_libraries.relocate(content, str(binary)))
+    binary.chmod(0o755)
+    with subprocess.Popen([binary], stdin=subprocess.PIPE) as process:
+        assert bundled_libraries.loader_of(process.pid) == str(libraries / Path(loader).name)
