@@ -16,7 +16,7 @@ PACKAGES = f"haproxy nginx-light {container.DOCKER_PACKAGES}"
 HOST_PORT, CONTAINER_PORT = 443, 8443
 PROXY_PORT = 9311
 """On loopback, it leads through the proxy even if local programs bypass it at the client port."""
-_EXAMPLE_PORT = 9090
+_APPLICATION_PORT = 9090
 
 _CERTIFICATE = """
 mkdir --parents /etc/ssl/rpc && cd /etc/ssl/rpc
@@ -38,15 +38,15 @@ docker run --detach --publish {CONTAINER_PORT}:{HOST_PORT} --volume /usr:/usr:ro
 """
 
 
-def _write_example(host: Host, path: str, port: int = _EXAMPLE_PORT) -> None:
-    """Write the configuration that the manual shows."""
+def _write_example(host: Host, path: str, port: int) -> None:
+    """Write the configuration that the manual shows, with `port` in the place of the proxy's."""
     manual = (CHECKOUT / "docs" / "migrate" / "clients.md").read_text(encoding="utf-8")
     (example,) = re.findall(r"```nginx\n(.*?)```", manual, re.DOTALL)
-    example = example.replace(f":{_EXAMPLE_PORT}", f":{port}")
+    example = example.replace(f":{PROXY_PORT}", f":{port}")
     machine.execute(host, ["sh", "-ec", f"{_CERTIFICATE}cat >{path}"], stdin=example)
 
 
-def start_on_host(host: Host, port: int = _EXAMPLE_PORT) -> None:
+def start_on_host(host: Host, port: int = _APPLICATION_PORT) -> None:
     _write_example(host, "/etc/nginx/conf.d/rpc.conf", port)
     machine.execute(host, ["systemctl", "restart", "nginx"])
 
@@ -58,6 +58,6 @@ def reload_on_host(host: Host, port: int) -> None:
 
 
 def start_in_container(lab: Settings, host: Host) -> None:
-    _write_example(host, "/root/rpc.conf")
+    _write_example(host, "/root/rpc.conf", _APPLICATION_PORT)
     container.start_docker(lab, host)
     container.sh(lab, host, _CONTAINER)
