@@ -15,7 +15,7 @@ from lab.execution.traffic import Sender
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import compose, container, fence, history
+from lab.testkit import compose, container, fence, history, operator
 from lab.testkit.playbook import Controller, Outcome
 
 EXECUTION = "geth on node-1"
@@ -52,6 +52,10 @@ class Sequencer:
         self.lab, self.controller, self.setup = lab, controller, setup
         self.host, self.unit = lab.hosts[0], f"{lab.layout.unit}.service"
         SETUPS[setup].begin(lab)
+        if self.has_client:
+            # The project's monitor knows the execution client by its name.
+            refused = operator.run(controller, "adopt-refused", "--tags", "adopt", "--check")
+            assert operator.edit_compose_files(self.host, refused, operator.BEFORE_MOVE), refused.tail()
         self.blocks: list[Block] = []
         self.wait_for_progress()
 

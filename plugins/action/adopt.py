@@ -26,7 +26,11 @@ class ActionModule(ActionBase):
         variables = task_vars or {}
         _validation, options = self.validate_argument_spec(
             argument_spec={
-                "state": {"type": "str", "required": True, "choices": ["adopted", "returned"]},
+                "state": {
+                    "type": "str",
+                    "required": True,
+                    "choices": ["adopted", "returned", "connected", "uninstalled"],
+                },
                 "unit": {"type": "str", "required": True},
                 "overrides": {"type": "dict", "default": {}},
                 "timeout": {"type": "float", "default": 60.0},
@@ -35,12 +39,16 @@ class ActionModule(ActionBase):
         )
         module_args = {"state": options["state"], "unit": options["unit"]}
         with secrets_hidden(Run(variables)):
-            facts = call(self, "adopt", module_args, variables)["facts"]
+            answer = call(self, "adopt", module_args, variables)
+            if options["state"] in ("connected", "uninstalled"):
+                return {**result, **answer}
+            facts = answer["facts"]
             target = _adopt.target(options["unit"], options["overrides"], options["timeout"])
             plan = _adopt.plan(facts, target, options["state"])
             result.update(
                 changed=bool(plan.steps), steps=plan.steps, sentence=plan.sentence, compose=list(plan.compose)
             )
+            result["next_step"] = _adopt.describe_next_step(facts["adoption"], options["state"])
             if not plan.steps:
                 return result
             units = plan.unit_texts

@@ -81,13 +81,17 @@ class CallbackModule(CallbackBase):
         _live.on, _live.shows_health = watched, True
         self._columns = self._display.columns if watched else 0
         self._pid, self._has_ended = os.getpid(), False
+        self._is_in_compose_block = False
         self._locked_hosts: set[str] = set()
         atexit.register(self._print_interrupted)
 
     def _print(self, text: str, color: str | None = None, indent: str = "") -> None:
         for line in visible(localize(text)).splitlines():
             lines = [indent + line]
-            if 0 < self._columns < len(indent + line):
+            # The operator copies a Compose block and the command after it. A line break would change their meaning.
+            is_copied = self._is_in_compose_block or line == "services:"
+            self._is_in_compose_block = is_copied and not line.startswith("cd ")
+            if 0 < self._columns < len(indent + line) and not is_copied:
                 further = indent + " " * (len(line) - len(line.lstrip()) + 2)
                 lines = wrap(line, self._columns - 1, indent, further)
             for part in lines:

@@ -28,9 +28,11 @@ options:
       - V(adopted) runs the sequencer in the systemd unit.
       - V(returned) runs the sequencer the way it ran before it was adopted. This fails if the unit belongs to a
         cluster.
+      - V(connected) starts the forwards for other containers, and waits for the P2P peers from before the last move.
+      - V(uninstalled) removes the collection's services and accounts from a host that no longer has the unit.
     type: str
     required: true
-    choices: [adopted, returned]
+    choices: [adopted, returned, connected, uninstalled]
   unit:
     description: Name of the systemd unit, without the C(.service) suffix.
     type: str
@@ -72,13 +74,23 @@ steps:
   elements: str
 sentence:
   description: A summary of how the sequencer runs now.
-  returned: success
+  returned: if O(state=adopted) or O(state=returned)
   type: str
 compose:
-  description: The path of the Compose file, and what must be added to it before C(docker compose up) works again.
-  returned: success
+  description: For each Compose project, its file and what to change in it before C(docker compose up) works again.
+  returned: if O(state=adopted) or O(state=returned)
   type: list
   elements: str
+next_step:
+  description: After an undo, the command that uninstalls what a migration has left. Otherwise empty.
+  returned: if O(state=adopted) or O(state=returned)
+  type: list
+  elements: str
+missing_peers:
+  description: The P2P peers that have not reconnected.
+  returned: if O(state=connected)
+  type: list
+  elements: dict
 fingerprint:
   description: Fingerprint of the plan, for use in O(approved_plan).
   returned: if O(state=adopted) and there is something to do
@@ -90,8 +102,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._adopt import move, prepare, read, record, unit_files
+from ..module_utils._adopt import move, prepare, read, reconnect, record, unit_files
 from ..module_utils._member.mode import ABSENT, current
+from ..module_utils._operations.uninstall import uninstall_without_unit
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
 from ..module_utils._system.playbook import playbook_command
@@ -108,11 +121,11 @@ def _move(params: dict[str, t.Any]) -> dict[str, t.Any]:
     elif params["state"] == "adopted":
         plan = _build_plan(params)
         with unit_files.claim(directory, prepare.written_paths(plan)):
-            adoption = prepare.prepare(plan, directory)
+            adoption = reconnect.with_peers(prepare.prepare(plan, directory), in_units=False)
             move.record(directory, adoption)
         move.resume(adoption)
     else:
-        adoption = _prepare_undo(params["unit"], adoption, params["plan"]["run"])
+        adoption = reconnect.with_peers(_prepare_undo(params["unit"], adoption, params["plan"]["run"]), in_units=True)
         move.begin(directory, adoption)
     outcome = move.follow(directory, move.max_duration_s(adoption))
     return {"phase": outcome.phase, "reason": outcome.reason, "pause_s": outcome.pause_s, "old": outcome.old.name}
@@ -128,6 +141,16 @@ def _check(params: dict[str, t.Any]) -> None:
         prepare.check(_build_plan(params), directory)
     else:
         _prepare_undo(params["unit"], adoption, params["plan"]["run"])
+
+
+def _connect(unit: str, *, check: bool) -> dict[str, t.Any]:
+    directory = record.record_directory(STATE_DIR, unit)
+    adoption = record.load(directory)
+    if adoption is None or adoption.phase in _UNFINISHED:
+        return {"changed": False, "steps": [], "missing_peers": []}
+    steps = reconnect.repair_forwards(directory, adoption, check=check)
+    missing = [] if check else reconnect.wait_for_peers(directory)
+    return {"changed": bool(steps), "steps": steps, "missing_peers": missing, "phase": adoption.phase}
 
 
 def _build_plan(params: dict[str, t.Any]) -> prepare.Plan:
@@ -148,7 +171,7 @@ def _prepare_undo(unit: str, adoption: record.Adoption | None, run: str) -> reco
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": ["adopted", "returned"]},
+            "state": {"type": "str", "required": True, "choices": ["adopted", "returned", "connected", "uninstalled"]},
             "unit": {"type": "str", "required": True},
             "overrides": {"type": "dict", "default": {}},
             "timeout": {"type": "float", "default": 60.0},
@@ -158,9 +181,15 @@ def main() -> None:
         },
         supports_check_mode=True,
     )
+    unit, state = module.params["unit"], module.params["state"]
     try:
+        if state == "connected":
+            module.exit_json(**_connect(unit, check=module.check_mode))
+        if state == "uninstalled":
+            steps = uninstall_without_unit(unit, check=module.check_mode)
+            module.exit_json(changed=bool(steps), steps=steps)
         if module.params["plan"] is None:
-            module.exit_json(changed=False, facts=read.read(module.params["unit"]))
+            module.exit_json(changed=False, facts=read.read(unit, with_node=state == "adopted"))
         if module.check_mode:
             _check(module.params)
             module.exit_json(changed=True)

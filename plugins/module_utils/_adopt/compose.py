@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Check whether ``docker compose up`` would still start containers that have moved into units."""
+"""Check whether ``docker compose up`` starts the sequencer's containers: not after a move, but after its undo."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import typing as t
 
 from .._system.errors import HaError, printable
 from .._system.json_text import parse_json
+from .record import RETURNED
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping, Sequence
@@ -26,27 +27,42 @@ DEFAULT_NAMES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-co
 
 
 def find_problem(adoption: Adoption, *, run: Runner) -> str:
-    """Return why ``docker compose up`` would fail with the current Compose files, or an empty string."""
+    """Return what is wrong with ``docker compose up`` and the current Compose files, or an empty string."""
     if not adoption.compose or adoption.old.engine != "docker":
         return ""
     moved_too = adoption.client.components if adoption.client else ()
     containers = [old.container for old in (adoption.old, *(component.old for component in moved_too))]
     result = run(["docker", "inspect", "--type=container", *containers])
-    labels = [entry["Config"].get("Labels") or {} for entry in parse_json(result.stdout.encode() or b"[]")]
-    moved = {str(label[f"{_LABEL}.service"]) for label in labels if f"{_LABEL}.service" in label}
-    if not moved:
-        return ""
-    project = next(label for label in labels if f"{_LABEL}.service" in label)
-    directory = str(project.get(f"{_LABEL}.project.working_dir") or "/")
-    options = _project_options(directory, project)
-    compose = next((command for command in _COMMANDS if _is_compose_v2(command, run)), None)
+    projects: dict[tuple[str, ...], set[str]] = {}
+    for entry in parse_json(result.stdout.encode() or b"[]"):
+        labels = entry["Config"].get("Labels") or {}
+        if service := labels.get(f"{_LABEL}.service"):
+            directory = str(labels.get(f"{_LABEL}.project.working_dir") or "/")
+            projects.setdefault((directory, *_project_options(directory, labels)), set()).add(str(service))
+    compose = next((command for command in _COMMANDS if _is_compose_v2(command, run)), None) if projects else None
     if compose is None:
         return ""
-    result = run(["env", f"--chdir={directory}", *compose, *options, "config", "--services"], timeout=_TIMEOUT_S)
-    enabled = sorted(moved & {*result.stdout.split()})
-    if result.rc != 0:
-        return printable(result.stderr.strip())
-    return f"it would start {', '.join(enabled)}" if enabled else ""
+    for (directory, *options), moved in projects.items():
+        result = run(["env", f"--chdir={directory}", *compose, *options, "config", "--services"], timeout=_TIMEOUT_S)
+        if result.rc != 0:
+            return printable(result.stderr.strip())
+        enabled = moved & {*result.stdout.split()}
+        if adoption.phase == RETURNED and enabled != moved:
+            return f"it would not start {', '.join(sorted(moved - enabled))}"
+        if adoption.phase != RETURNED and enabled:
+            return f"it would start {', '.join(sorted(enabled))}"
+    return ""
+
+
+def list_undo_lines(adoption: Adoption) -> Sequence[str]:
+    """Return what has to be removed from the Compose files after an undo."""
+    if adoption.compose_undo or not adoption.compose:
+        return adoption.compose_undo
+    sentence = (
+        "If you have added these lines to your Compose files, remove them, and run 'docker compose up --detach' in "
+        "those projects:"
+    )
+    return (sentence, *adoption.compose[1:])
 
 
 def absolute_files(directory: str, files: Sequence[str]) -> list[str]:
@@ -59,9 +75,16 @@ def absolute_files(directory: str, files: Sequence[str]) -> list[str]:
     return [os.path.normpath(os.path.join(base, file)) for file in files]
 
 
+def override_path(file: str) -> str:
+    """Return the file that Compose reads after one of a default name."""
+    name, suffix = os.path.splitext(file)
+    return f"{name}.override{suffix}"
+
+
 def is_default(directory: str, files: Sequence[str]) -> bool:
-    """Return whether a project has a single file of a default name; Compose then also reads its override file."""
-    return len(files) == 1 and files[0] in (os.path.join(directory, name) for name in DEFAULT_NAMES)
+    """Return whether Compose finds the files of a project by itself: one of a default name, and its override file."""
+    defaults = [os.path.join(directory, name) for name in DEFAULT_NAMES]
+    return bool(files) and files[0] in defaults and list(files[1:]) in ([], [override_path(files[0])])
 
 
 def _project_options(directory: str, labels: Mapping[str, str]) -> list[str]:

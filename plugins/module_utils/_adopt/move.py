@@ -207,10 +207,11 @@ class Move:
         systemd.enable(self.adoption.service, *([client.service] if client else []), run=self.run)
 
     def _install_forwards(self) -> None:
+        adoption = self.adoption
         try:
-            port_forwards.install(self.adoption.unit, self.adoption.forwards, self.adoption.subnets, run=self.run)
+            port_forwards.install(adoption.unit, adoption.forwards, adoption.subnets, adoption.published, run=self.run)
         except (HaError, OSError) as exc:
-            sys.stderr.write(f"{exc}\n")  # the sequencer keeps running anyway
+            sys.stderr.write(f"{exc}\n")  # the sequencer keeps running, and the run reports the forward
 
     def _start_unit(self) -> None:
         adoption, home = self.adoption, self.adoption.home

@@ -10,17 +10,17 @@ import dataclasses
 import ipaddress
 import typing as t
 
-from .._facts.origin import port_bindings
+from .._facts.origin import Container, with_inspect_output
 from .._system.json_text import parse_json
 from .._system.procfs import LISTEN, PROC, children_of, listening_sockets_of, tcp_sockets, walk_process_tree
 from .._system.systemd import show
 from .._system.trusted_path import TrustedPath, join
+from .neighbours import Neighbourhood
 from .record import AdoptError
 
 if t.TYPE_CHECKING:
     from collections.abc import Collection, Mapping, Sequence
 
-    from .._facts.origin import Container
     from .._system.process import Runner
 
 ENGINES = ("docker", "podman")
@@ -46,6 +46,13 @@ def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPa
     if node_container is None:
         raise AdoptError(f"Container {container.name} is no longer running. Run the playbook again")
     networks = networks_of(node_container)
+    names = names_of(node_container, networks)
+    neighbourhood = Neighbourhood(pid, names, proc)
+    gateways = sorted({str(network["Gateway"]) for network in networks.values() if network.get("Gateway")})
+    host_gateway = _host_gateway(run) if container.engine == "docker" else ""
+    on_host = [sock for sock in tcp_sockets(proc) if sock.state == LISTEN]
+    at_gateway = [sock for sock in on_host if sock.ip.is_unspecified or str(sock.ip) in (host_gateway, *gateways)]
+    published = read_published_ports(run, container.engine, without=[container.id]).keys()
     return {
         "listeners": [{"port": port, "is_loopback": is_loopback} for port, is_loopback in sorted(listeners.items())],
         "neighbour_ports": sorted(
@@ -56,36 +63,63 @@ def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPa
             }
             - {*listeners, *own_ports}
         ),
-        "host_ports": sorted({sock.port for sock in tcp_sockets(proc) if sock.state == LISTEN} - engine_ports),
-        "gateways": sorted({str(network["Gateway"]) for network in networks.values() if network.get("Gateway")}),
-        "names": names_of(node_container, networks),
+        "host_ports": sorted({*(sock.port for sock in on_host), *published} - engine_ports),
+        "gateway_ports": sorted({*(sock.port for sock in at_gateway), *published} - engine_ports),
+        "gateways": gateways,
+        "names": names,
         "subnets": sorted(
             str(ipaddress.ip_interface(f"{network['IPAddress']}/{network['IPPrefixLen']}").network)
             for network in networks.values()
             if network.get("IPPrefixLen")
         ),
-        "host_gateway": _host_gateway(run) if container.engine == "docker" else "",
+        "host_gateway": host_gateway,
         "swarm_service": _labels(node_container).get(_SWARM_SERVICE),
         "containers": [
             {
-                "name": str(entry["Name"]).lstrip("/"),
-                "service": _labels(entry).get(_SERVICE),
+                "container": dataclasses.asdict(
+                    with_inspect_output(Container(entry["Id"], container.engine, None), entry)
+                ),
                 "names": names_of(entry, networks),
-                "published_ports": [dataclasses.asdict(port) for port in port_bindings(entry)],
+                **neighbourhood.read_container(entry, names_of(entry, networks)),
             }
             for entry in containers
             if entry is not node_container and networks_of(entry).keys() & networks.keys()
         ],
+        "host_connections": neighbourhood.list_host_connections(
+            {port.container_port for port in container.published_ports}
+        ),
+        "program": neighbourhood.read_program(pid, node_container),
     }
 
 
 def running_containers(run: Runner, engine: str = "docker") -> Sequence[Mapping[str, t.Any]]:
-    identifiers = run([engine, "ps", "--quiet", "--no-trunc"]).stdout.split()
+    return _inspect_listed(run, engine)
+
+
+def _inspect_listed(run: Runner, engine: str, *options: str) -> Sequence[Mapping[str, t.Any]]:
+    identifiers = run([engine, "ps", "--quiet", "--no-trunc", *options]).stdout.split()
     if not identifiers:
         return ()
-    # A container that has exited since is missing from the output.
+    # A container that was removed since is missing from the output.
     described = run([engine, "inspect", "--type=container", *identifiers]).stdout
     return t.cast("Sequence[t.Any]", parse_json(described.encode()))
+
+
+def read_published_ports(run: Runner, engine: str, *, without: Collection[str]) -> dict[int, str]:
+    """Return the TCP ports of the host that containers publish, also stopped ones, with the containers' names.
+
+    ``without``: the IDs or names of containers to leave out.
+    """
+    ports = {}
+    for container in _inspect_listed(run, engine, "--all"):
+        name = str(container["Name"]).lstrip("/")
+        if container["Id"] in without or name in without:
+            continue
+        for port, bindings in (container["HostConfig"].get("PortBindings") or {}).items():
+            for binding in bindings or ():
+                if port.endswith("/tcp") and str(binding.get("HostPort")).isdecimal():
+                    ports[int(binding["HostPort"])] = name
+    return ports
 
 
 def networks_of(container: Mapping[str, t.Any]) -> Mapping[str, t.Any]:

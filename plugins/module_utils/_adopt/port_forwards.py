@@ -21,7 +21,7 @@ from .._system.trusted_path import join
 from .._system.unit_writer import Command
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Collection, Mapping, Sequence
 
     from .._system.process import Runner
 
@@ -38,21 +38,24 @@ def _find_proxy() -> str | None:
     return next((path for path in _PROXIES if os.path.exists(path)), None)
 
 
-def install(unit: str, forwards: Mapping[str, str], subnets: Sequence[str], *, run: Runner) -> None:
+def install(
+    unit: str, forwards: Mapping[str, str], subnets: Sequence[str], published: Collection[str] = (), *, run: Runner
+) -> None:
     """Forward each address in ``forwards`` to its target. Both are ``host:port``.
 
-    Only this host and ``subnets`` may connect. The record of an earlier version has none, and admits every container.
+    Only this host and ``subnets`` may connect, except to the addresses that the container had ``published``. The record
+    of an earlier version has no subnets, and admits every container.
     """
     refuse_missing(forwards)
     proxy = str(_find_proxy())
     allowed = [("IPAddressDeny", "any"), *(("IPAddressAllow", name) for name in ("localhost", *subnets))]
     for address, target in forwards.items():
-        name = f"{_prefix(unit)}{address.rpartition(':')[2]}"
+        ip_filter = allowed if subnets and address not in published else []
         socket = unit_writer.unit(
             {
                 "Unit": [("Description", f"Socket for connections from containers to {unit}")],
                 # Docker may create its network later.
-                "Socket": [("ListenStream", address), ("FreeBind", "yes"), *(allowed if subnets else [])],
+                "Socket": [("ListenStream", address), ("FreeBind", "yes"), *ip_filter],
                 "Install": [("WantedBy", "sockets.target")],
             }
         )
@@ -63,25 +66,35 @@ def install(unit: str, forwards: Mapping[str, str], subnets: Sequence[str], *, r
             }
         )
         for kind, text in (("socket", socket), ("service", service)):
-            files.write_atomic(join(UNITS, f"{name}.{kind}"), text.encode(), mode=0o644)
-    sockets = [f"{_prefix(unit)}{address.rpartition(':')[2]}.socket" for address in forwards]
+            files.write_atomic(join(UNITS, f"{_name(unit, address)}.{kind}"), text.encode(), mode=0o644)
+    sockets = [socket_unit(unit, address) for address in forwards]
     if sockets:
         systemd.enable(*sockets, run=run)
         systemd.start(*sockets, run=run)
 
 
-def remove(unit: str, *, run: Runner) -> None:
-    """Close the ports that ``install`` has opened, since the containers publish them again."""
+def remove(unit: str, address: str | None = None, *, run: Runner) -> None:
+    """Close the ports that ``install`` has opened, or only the one at ``address``, so that containers can have them."""
     # Another unit's name may begin like this one.
-    pattern = re.compile(rf"{re.escape(_prefix(unit))}\d+\.(socket|service)")
+    name = re.escape(_name(unit, address)) if address else rf"{re.escape(_prefix(unit))}\d+"
+    pattern = re.compile(rf"{name}\.(socket|service)")
     paths = sorted(join(UNITS, name) for name in os.listdir(UNITS) if pattern.fullmatch(name))
     for path in paths:
         if path.endswith(".socket"):
             systemd.disable(os.path.basename(path), run=run)
             systemd.stop(os.path.basename(path).replace(".socket", ".service"), run=run)
+            systemd.reset_failed(os.path.basename(path), run=run)
     if paths:
         files.remove_files(paths)
         systemd.daemon_reload(run=run)
+
+
+def socket_unit(unit: str, address: str) -> str:
+    return f"{_name(unit, address)}.socket"
+
+
+def _name(unit: str, address: str) -> str:
+    return f"{_prefix(unit)}{address.rpartition(':')[2]}"
 
 
 def _prefix(unit: str) -> str:

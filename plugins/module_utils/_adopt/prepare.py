@@ -66,6 +66,8 @@ class Plan(ProcessPlan):
     client: ClientPlan | None = None
     subnets: Sequence[str] = ()
     """The networks of the old containers, from which the forwards may be used."""
+    published: Sequence[str] = ()
+    compose_undo: Sequence[str] = ()
 
 
 def from_options(unit: str, plan: Mapping[str, t.Any], secrets: Mapping[str, str]) -> Plan:
@@ -137,6 +139,8 @@ def prepare(plan: Plan, directory: TrustedPath, *, run: Runner = _run) -> Adopti
         forwards=plan.forwards,
         subnets=tuple(plan.subnets),
         compose=tuple(plan.compose),
+        compose_undo=tuple(plan.compose_undo),
+        published=tuple(plan.published),
     )
 
 

@@ -18,12 +18,13 @@ from .._facts import strays
 from .._facts.wrapper import node_variables
 from .._system import procfs, systemd
 from .._system.as_account import Account, inside, read_file
-from .._system.paths import STATE_DIR
+from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.process import run as _run
+from .._system.trusted_path import join
 from . import compose
 from .client_read import read_client
 from .network import ENGINES, containers_mounting, dependents, is_generated, read_network
-from .record import AdoptError, load, record_directory
+from .record import ADOPTED, RETURNED, AdoptError, load, record_directory
 
 if t.TYPE_CHECKING:
     from .._facts.origin import Origin
@@ -34,9 +35,10 @@ _MISSING = ("no such file", "could not find", "no such container:path")
 _CAP_DAC_OVERRIDE = 1 << 1
 
 
-def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
+def read(unit: str, *, with_node: bool = True, run: Runner = _run) -> dict[str, t.Any]:
     """Return ``nodes``, which may be producing blocks outside the unit, and details if there is exactly one.
 
+    Without ``with_node``, only the unit and its adoption are read.
     The result has the node's command line and configuration with their secrets.
     """
     adoption = load(record_directory(STATE_DIR, unit))
@@ -49,10 +51,11 @@ def read(unit: str, *, run: Runner = _run) -> dict[str, t.Any]:
     }
     if adoption:
         facts["adoption"].update(old=adoption.old.name, before=adoption.home.before, after=adoption.home.after)
-    if service.get("ActiveState") == "active":
-        problem = compose.find_problem(adoption, run=run) if adoption else ""
-        if adoption and problem:
-            facts["adoption"].update(compose=adoption.compose, compose_problem=problem)
+        facts["adoption"].update(compose=adoption.compose, compose_undo=compose.list_undo_lines(adoption))
+        if adoption.phase in (ADOPTED, RETURNED):
+            facts["adoption"]["compose_problem"] = compose.find_problem(adoption, run=run)
+        facts["adoption"]["has_remains"] = os.path.isdir(join(CONFIG_DIR, unit))
+    if service.get("ActiveState") == "active" or not with_node:
         return facts
     facts["nodes"] = [node for node in strays.find(unit, run=run) if node["aggregator"] is not False]
     if len(facts["nodes"]) != 1:

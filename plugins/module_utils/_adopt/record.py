@@ -17,6 +17,9 @@ from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
 from .._system.trusted_path import TrustedPath, join
 
+if t.TYPE_CHECKING:
+    from .._types.adoption import Peer
+
 RECORD = "record.json"
 # The phases. In ADOPTING and RETURNING, the unit of the move is running, or will be after a reboot.
 ADOPTING = "adopting"
@@ -168,7 +171,13 @@ class Adoption:
     subnets: t.Sequence[str] = ()
     """The networks of the old containers, from which these addresses may be used."""
     compose: tuple[str, ...] = ()
-    """What has to be added to a Compose file: a sentence, and the lines."""
+    """What has to be added to the Compose files: for each project, a sentence and the lines."""
+    compose_undo: tuple[str, ...] = ()
+    """The same for the undo. Versions up to 1.4.0 did not record it."""
+    published: t.Sequence[str] = ()
+    """The addresses in ``forwards`` at which the old containers had published a port."""
+    peers: t.Sequence[Peer] = ()
+    """The P2P peers from before the last move."""
 
     @property
     def service(self) -> str:
@@ -193,7 +202,7 @@ def load(path: TrustedPath) -> Adoption | None:
             "block": Block(**block) if block else None,
             "client": _load_client(client) if client else None,
             "subnets": tuple(values.get("subnets", ())),
-            "compose": tuple(values.get("compose", ())),
+            **{name: tuple(values.get(name, ())) for name in ("compose", "compose_undo", "published", "peers")},
         }
     )
 
@@ -217,3 +226,9 @@ def save(path: TrustedPath, adoption: Adoption, **changes: t.Any) -> Adoption:
     adoption = dataclasses.replace(adoption, **changes)
     write_atomic(join(path, RECORD), json.dumps(dataclasses.asdict(adoption)).encode(), mode=0o600)
     return adoption
+
+
+def read_phase(state_dir: TrustedPath, unit: str) -> str | None:
+    """Return the phase of a unit's adoption, None if it was never adopted."""
+    adoption = load(record_directory(state_dir, unit))
+    return adoption.phase if adoption else None

@@ -119,6 +119,7 @@ class Container:
     compose_service: str | None = None
     compose_files: tuple[str, ...] = ()
     compose_directory: str | None = None
+    compose_env_files: tuple[str, ...] = ()
     network_mode: str = ""
     networks: tuple[str, ...] = ()
     published_ports: tuple[PublishedPort, ...] = ()
@@ -429,7 +430,7 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
             return dataclasses.replace(
                 unread, unread=f"{cgroup.engine} inspect wrote more than {_MAX_INSPECT_BYTES} bytes"
             )
-        return _with_inspect_output(unread, parse_json(output.encode())[0])
+        return with_inspect_output(unread, parse_json(output.encode())[0])
     except HaError as exc:
         return dataclasses.replace(unread, unread=printable(exc.message))
     except (ValueError, LookupError, TypeError, AttributeError):
@@ -464,11 +465,12 @@ def _starts_container(command: Sequence[str], directory: str, container: Contain
     return not (names - {""}).isdisjoint(command)
 
 
-def _with_inspect_output(container: Container, reply: Mapping[str, t.Any]) -> Container:
+def with_inspect_output(container: Container, reply: Mapping[str, t.Any]) -> Container:
     """Add the output of ``inspect``, except for the values of environment variables."""
     host, config, network = reply["HostConfig"], reply["Config"], reply["NetworkSettings"]
     labels = config.get("Labels") or {}
     files = str(labels.get("com.docker.compose.project.config_files") or "")
+    env_files = str(labels.get("com.docker.compose.project.environment_file") or "")
     return dataclasses.replace(
         container,
         name=str(reply["Name"]).lstrip("/"),
@@ -482,6 +484,7 @@ def _with_inspect_output(container: Container, reply: Mapping[str, t.Any]) -> Co
         compose_service=labels.get("com.docker.compose.service"),
         compose_files=tuple(filter(None, files.split(","))),
         compose_directory=labels.get("com.docker.compose.project.working_dir"),
+        compose_env_files=tuple(filter(None, env_files.split(","))),
         network_mode=str(host.get("NetworkMode") or ""),
         networks=tuple(sorted(network.get("Networks") or {})),
         published_ports=tuple(port_bindings(reply)),

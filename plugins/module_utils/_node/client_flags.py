@@ -23,6 +23,11 @@ PERSISTENCE_FLAGS = ("engine.persistence-threshold", "engine.memory-block-buffer
 
 In reth 2.5 the defaults are 7, and 5 or the first value if that is lower. It refuses a second value above the first.
 """
+IDLE_FLAG = "debug.startup-sync-state-idle"
+"""Without it, reth neither offers its pool to a new peer nor takes a peer's, until its first block after a start.
+
+Neither side repeats that offer, so the transactions stay where they are, and block all later ones of their accounts.
+"""
 LIGHT_CHAIN = "light:"
 """ev-reth's prefix for a chain file without the initial state."""
 _NETWORK_OR_JSON = re.compile(r"[\w-]*\Z|\s*\{")

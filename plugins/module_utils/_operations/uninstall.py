@@ -11,19 +11,21 @@ import typing as t
 from .._adopt import record as adoption
 from .._clients import peering, proxy
 from .._member.client_proxy import PROXY_DIR, proxy_user
+from .._member.member import Member
 from .._member.raft_record import STATE_DIRECTORIES, state_directory
 from .._services import member_services
-from .._system import files
+from .._system import files, systemd
 from .._system.accounts import remove_account
-from .._system.as_account import with_account
+from .._system.as_account import Account, with_account
 from .._system.errors import HaError, printable
 from .._system.process import run
 from .._system.service_account import service_account
 from .._system.service_names import watch_user
-from .._system.trusted_path import TrustedPath, join
+from .._system.trusted_path import TrustedPath, join, parent
+from .firewall_states import open_raft_port
 
 if t.TYPE_CHECKING:
-    from .._member.member import Member
+    from .._types.profile import MemberProfile
 
 _MAX_LINKS = 40  # as the kernel
 
@@ -36,22 +38,28 @@ def require_own_start(member: Member) -> None:
             f"Cannot uninstall: the adopt playbook has written {member.service}, so you have no unit of your own. "
             "To run the sequencer as before, see docs/migrate/docker.md. Nothing was changed."
         )
-    removed = [join(member.config_dir, member.unit), join(PROXY_DIR, member.unit)]
-    owner = service_account(member.profile)
-    for path in (member.profile["db_path"], member.yaml_path):
-        for target in with_account(owner, path, _follow_links):
-            if any(os.path.commonpath([target, directory]) == directory for directory in removed):
-                raise HaError(
-                    f"Cannot uninstall: {path} is a link to {printable(target)}, which would be removed. Run the "
-                    "rollback playbook again, or replace that link with what it leads to. Nothing was changed."
-                )
+    _refuse_links(member, service_account(member.profile), [member.profile["db_path"], member.yaml_path])
     unit_text = run(["systemctl", "cat", "--", member.service]).stdout
-    for directory in removed:
+    for directory in _list_removed(member):
         if f"{directory}/" in unit_text:
             raise HaError(
                 f"Cannot uninstall: {member.service} or one of its drop-ins uses {directory}, which would be removed. "
                 f"Find the line with 'systemctl cat {member.service}', and remove it. Nothing was changed."
             )
+
+
+def _list_removed(member: Member) -> list[TrustedPath]:
+    return [join(member.config_dir, member.unit), join(PROXY_DIR, member.unit)]
+
+
+def _refuse_links(member: Member, owner: Account, paths: t.Iterable[str]) -> None:
+    for path in paths:
+        for target in with_account(owner, path, _follow_links):
+            if any(os.path.commonpath([target, directory]) == directory for directory in _list_removed(member)):
+                raise HaError(
+                    f"Cannot uninstall: {path} is a link to {printable(target)}, which would be removed. Run the "
+                    "rollback playbook again, or replace that link with what it leads to. Nothing was changed."
+                )
 
 
 def _follow_links(path: TrustedPath) -> list[str]:
@@ -64,6 +72,32 @@ def _follow_links(path: TrustedPath) -> list[str]:
 
 def uninstall(member: Member, *, check: bool) -> list[str]:
     """Return the changes. The state directory stays, because the next cluster must not reuse a cluster's number."""
+    changes = _remove_services(member, check=check)
+    if not check:
+        _remove_empty_raft_dirs(member)
+    return changes
+
+
+def uninstall_without_unit(unit: str, *, check: bool) -> list[str]:
+    """Uninstall from a host whose adoption is undone, or from a removed joiner, and return the changes."""
+    if systemd.show(f"{unit}.service", ["LoadState"]).get("LoadState") != "not-found":
+        raise HaError(f"Cannot uninstall: {unit}.service exists again. Run the playbook again. Nothing was changed.")
+    # Without a node, the name of its unit is all that identifies the services.
+    member = Member(t.cast("MemberProfile", {"unit": unit}), {}, "", role="sequencer")
+    if undone := adoption.load(adoption.record_directory(member.state_dir, unit)):
+        paths = [os.path.join(undone.home.before, name) for name in (undone.store, "config/evnode.yaml")]
+        _refuse_links(member, Account(undone.old.uid, undone.old.gid, undone.old.groups), paths)
+    # A migration that ended before its cutover has left these.
+    changes = list(open_raft_port(member, check).changes)
+    if os.path.exists(member.last_drop_in):
+        changes.append(f"remove {member.last_drop_in}")
+        if not check:
+            files.remove_files([member.last_drop_in])
+            files.remove_empty_dir(parent(member.last_drop_in))
+    return [*changes, *_remove_services(member, check=check)]
+
+
+def _remove_services(member: Member, *, check: bool) -> list[str]:
     # The proxy first, because it needs the watch service.
     changes = proxy.remove(member, check=check)
     changes += member_services.remove(member, check=check)
@@ -77,7 +111,6 @@ def uninstall(member: Member, *, check: bool) -> list[str]:
                 _remove(path)
     if not check:
         files.remove_empty_dir(member.config_dir)
-        _remove_empty_raft_dirs(member)
     for user in (proxy_user(member.unit), watch_user(member.unit)):
         changes += [f"remove the account {user}"] if remove_account(user, check=check) else []
     return changes

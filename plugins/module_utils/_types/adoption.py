@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .strays import Origin, PublishedPort, Stray
+from .strays import Container, Origin, Stray
 
 
 class Adoption(t.TypedDict):
@@ -24,10 +24,16 @@ class Adoption(t.TypedDict):
 
 
 class Adopted(Adoption, total=False):
-    """``compose_problem``: why ``docker compose up`` would fail. ``compose``: lines to add to the Compose file."""
+    """``compose_problem``: what is wrong with ``docker compose up``.
+
+    ``compose``, ``compose_undo``: the changes to the Compose files after the move, and after its undo.
+    ``has_remains``: whether a migration has left something on this host that an uninstall removes.
+    """
 
     compose_problem: str
     compose: t.Sequence[str]
+    compose_undo: t.Sequence[str]
+    has_remains: bool
 
 
 class Listener(t.TypedDict):
@@ -35,27 +41,64 @@ class Listener(t.TypedDict):
     is_loopback: bool
 
 
-class OtherContainer(t.TypedDict):
-    """Another container in one of the node's networks. ``names``: its DNS names there."""
+class Program(t.TypedDict):
+    """A node or execution client in a container.
 
-    name: str
-    service: str | None
+    ``user`` and ``directory`` are empty unless they differ from those with which the container starts.
+    ``has_idle_flag``: whether its binary knows ``IDLE_FLAG``. ``has_curl``: whether its container has sh and curl.
+    """
+
+    path: str
+    arguments: t.Sequence[str]
+    user: str
+    directory: str
+    has_idle_flag: bool
+    has_curl: bool
+
+
+class OtherContainer(t.TypedDict):
+    """Another container in one of the node's networks. ``names``: its DNS names there.
+
+    ``connected_ports``: the node's ports to which it has, or recently had, a direct connection. ``variables`` and
+    ``arguments``: its environment variables and the words of its command lines that contain one of the node's names.
+    ``extra_hosts``: the names that its hosts file overrides.
+    """
+
+    container: Container
     names: t.Sequence[str]
-    published_ports: t.Sequence[PublishedPort]
+    connected_ports: t.Sequence[int]
+    variables: t.Mapping[str, str]
+    arguments: t.Sequence[str]
+    extra_hosts: t.Sequence[str]
+    programs: t.Sequence[Program]
+
+
+class HostConnection(t.TypedDict):
+    """A connection from the host's network to the address of the container."""
+
+    process: str
+    port: int
 
 
 class NetworkFacts(t.TypedDict):
-    """The network of the node's container, see ``module_utils/_adopt/network.py``."""
+    """The network of the node's container, see ``module_utils/_adopt/network.py``.
+
+    ``host_ports``: in use on the host, or published by another container. ``gateway_ports``: those of them that are
+    also taken at the address by which containers reach the host. ``program``: the process that moves.
+    """
 
     listeners: t.Sequence[Listener]
     neighbour_ports: t.Sequence[int]
     host_ports: t.Sequence[int]
+    gateway_ports: t.Sequence[int]
     gateways: t.Sequence[str]
     names: t.Sequence[str]
     subnets: t.Sequence[str]
     host_gateway: str
     swarm_service: str | None
     containers: t.Sequence[OtherContainer]
+    host_connections: t.Sequence[HostConnection]
+    program: Program
 
 
 class HelperFacts(t.TypedDict):
@@ -111,3 +154,11 @@ class MoveEnd(t.TypedDict):
     old: str
     reason: str
     pause_s: float | None
+
+
+class Peer(t.TypedDict):
+    """A P2P peer of the sequencer: a container's name, or an address. ``of``: ``node`` or ``execution client``."""
+
+    name: str
+    is_container: bool
+    of: str

@@ -137,6 +137,25 @@ class PeerStatus(t.TypedDict):
     advice: str | None
 
 
+class P2pPeer(t.TypedDict):
+    """A container on this host, by its name, or a remote peer of this host, by its address.
+
+    ``addresses``: those to which the container is connected.
+    """
+
+    name: str
+    is_container: bool
+    addresses: t.Sequence[str]
+
+
+class P2pPeers(t.TypedDict):
+    """The P2P connections of a host's node and execution client. ``addresses``: the host's own."""
+
+    addresses: t.Sequence[str]
+    node: t.Sequence[P2pPeer]
+    execution: t.Sequence[P2pPeer]
+
+
 class ClientPathStatus(t.TypedDict):
     """A part is None if it is not set up on the host.
 

@@ -12,7 +12,7 @@ import types
 import typing as t
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._node.client_flags import JWT_FLAG, LIGHT_CHAIN, LISTENERS, PEERS_PORT, Flag, parse_flags
+from ...module_utils._node.client_flags import LIGHT_CHAIN, LISTENERS, PEERS_PORT, Flag, parse_flags
 from ...module_utils._system import image_root, unit_writer
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.expansion import EXPANDABLE, is_expandable
@@ -21,7 +21,8 @@ from ...module_utils._system.paths import ADOPTED_CLIENT_MARK
 from ...module_utils._system.unit_writer import Command, Units, Value, Variable, Words
 from ...module_utils._types.adoption import ClientFacts, HelperFacts
 from .network import Network
-from .secret_arguments import replace_secrets
+from .required_changes import RequiredChanges
+from .secret_arguments import PEER_FLAGS, replace_client_secrets, replace_secrets
 
 _SECRET_VARIABLE = "CLIENT_SECRET"
 _LOG_DIRECTORY = "logs"  # below the data directory; geth and reth create it
@@ -67,10 +68,8 @@ class Client(t.NamedTuple):
     variables: Mapping[str, str]
     unit_text: str
     ports: Mapping[int, tuple[str, int]]
-    listeners: Sequence[str]
-    """The addresses at which it will listen; empty if they are as before."""
-    open_ports: Mapping[str, str]
-    """As ``Network.open_ports``."""
+    network: Network | None
+    """None if its container uses the host's network."""
     process: tuple[int, int]
     """Process id and start time."""
     old_rpc_address: str
@@ -120,14 +119,14 @@ class Client(t.NamedTuple):
         return (self, *self.helpers)
 
 
-def plan_client(facts: ClientFacts, node_unit: str, rpc_port: int = 0) -> Client:
+def plan_client(facts: ClientFacts, node_unit: str, required: RequiredChanges, rpc_port: int = 0) -> Client:
     """Return the unit for a client; ClientStaysError if it cannot leave its container.
 
-    ``rpc_port`` is the port at which the node uses its JSON-RPC.
+    ``required`` gets the ports to publish first. ``rpc_port`` is the port at which the node uses its JSON-RPC.
     """
     if facts["stays"]:
         raise ClientStaysError(facts["stays"])
-    return _Planner(facts, f"{node_unit}-client").client(rpc_port)
+    return _Planner(facts, f"{node_unit}-client", required).client(rpc_port)
 
 
 def _refuse_expandable(subject: str, path: str) -> None:
@@ -136,11 +135,11 @@ def _refuse_expandable(subject: str, path: str) -> None:
 
 
 class _Planner:
-    def __init__(self, facts: ClientFacts, unit: str) -> None:
+    def __init__(self, facts: ClientFacts, unit: str, required: RequiredChanges) -> None:
         self._facts, self._unit = facts, unit
         self._origin = facts["origin"]
         network = facts["network"]
-        self._network = Network(network, self._origin["container"]) if network else None
+        self._network = Network(network, self._origin["container"], required) if network else None
         self._home = facts["data_on_host"] if facts["has_own_disk"] else f"/var/lib/{unit}/data"
         self._files_dir, self._files = f"/var/lib/{unit}/files", dict[str, str]()
         self._outputs: dict[str, str] = {}
@@ -157,12 +156,8 @@ class _Planner:
                 "of another flag"
             )
         flags = self._with_host_addresses(flags)
-        arguments, variables = replace_secrets(
-            [word for flag in flags for word in flag.arguments],
-            _SECRET_VARIABLE,
-            paths=[JWT_FLAG],
-            secrets=["ethstats"],
-        )
+        words = [word for flag in flags for word in flag.arguments]
+        arguments, variables = replace_client_secrets(words, _SECRET_VARIABLE)
         helpers = [self._helper(helper, number) for number, helper in enumerate(self._facts["helpers"], 1)]
         helper_ports = {port for helper in self._facts["helpers"] for port in helper["ports"]}
         root = image_root.root_of(self._unit) if self._facts["needs_libraries"] else ""
@@ -188,8 +183,7 @@ class _Planner:
             variables=variables,
             unit_text=self._unit_text([binary, *arguments], root, environment_file, helpers),
             ports=types.MappingProxyType(self._ports),
-            listeners=[*self._network.listeners.values()] if self._network else [],
-            open_ports=self._network.open_ports if self._network else {},
+            network=self._network,
             process=(process["pid"], process["started"]),
             old_rpc_address=f"127.0.0.1:{rpc_port if rpc_port in helper_ports else self._http_port}",
             helpers=helpers,
@@ -204,6 +198,11 @@ class _Planner:
         environment_file = f"/etc/{unit}.env" if facts["variables"] or variables else ""
         if self._network:
             self._ports.update({port: self._network.published_at(port) for port in facts["ports"]})
+            if taken := {*facts["ports"]} & {*self._network.facts["host_ports"]}:
+                raise ClientStaysError(
+                    f"container {facts['name']} shares the client's network and needs port {min(taken)}, which is "
+                    "already in use on the host"
+                )
         for port, (address, host_port) in self._ports.items():
             if host_port != port or address not in ("127.0.0.1", "0.0.0.0"):
                 raise ClientStaysError(
@@ -330,7 +329,12 @@ class _Planner:
         refusal = next(self._network.refusals(), None)
         if refusal:
             raise ClientStaysError(refusal.removesuffix("."))
-        return flags
+        return [self._with_host_peers(flag, self._network) for flag in flags]
+
+    def _with_host_peers(self, flag: Flag, network: Network) -> Flag:
+        if flag.name not in PEER_FLAGS or not flag.value or network.translated(flag.value) == flag.value:
+            return flag
+        return _make_flag(flag.name, network.translated(flag.value))
 
     def _unit_text(
         self, command: Sequence[str | Variable], root: str, environment_file: str, helpers: Sequence[Helper]

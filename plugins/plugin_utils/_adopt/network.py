@@ -17,6 +17,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._types.adoption import NetworkFacts
 from ...module_utils._types.strays import Container, PublishedPort
+from .required_changes import FIRST_PORT, RequiredChanges
 
 # "http://user:pass@name:8551/path", "name:8551", ":8551", "[::]:8551"; settings may list several.
 _ITEM = re.compile(r"[^,\s]+")
@@ -30,8 +31,6 @@ _ANY = ("", "0.0.0.0", "::")
 _LOOPBACK = ("localhost", "127.0.0.1", "::1")
 # Names by which a container reaches its host.
 _HOST_NAMES = ("host.docker.internal", "gateway.docker.internal")
-# Lower ports are privileged.
-_FIRST_PORT = 1024
 
 
 class _Published(t.NamedTuple):
@@ -45,26 +44,31 @@ class _Published(t.NamedTuple):
 class Network:
     """``facts`` come from ``read_network``, and ``container`` is the container that moves.
 
-    ``moved`` has the ports of other containers that move too, by the name of the container, and their new addresses.
+    ``required`` gets the ports that have to be published first. ``moved`` has the ports of other containers that move
+    too, by the name of the container, and their new addresses.
     """
 
     def __init__(
         self,
         facts: NetworkFacts,
         container: Container,
+        required: RequiredChanges,
         moved: Mapping[str, Mapping[int, tuple[str, int]]] = types.MappingProxyType({}),
     ) -> None:
-        self._facts, self._container, self._moved = facts, container, moved
+        self.facts, self.container = facts, container
+        self._required, self._moved = required, moved
         self._is_loopback: dict[int, bool] = {entry["port"]: entry["is_loopback"] for entry in facts["listeners"]}
-        self._used_ports: set[int] = {*facts["host_ports"]}
-        self._publish: dict[tuple[str, int], tuple[str, str]] = {}
-        """By container and port that have to be published: the reason and the line to add."""
+        self.gateway = facts["host_gateway"] or next(iter(facts["gateways"]), "")
+        """The address by which containers reach the host."""
         self.listeners: dict[int, str] = {}
         """By its port in the container: the address on the host at which the node will listen."""
-        self._unforwarded_ports: set[int] = set()
-        """Ports that need no forward: P2P ports, and those that other containers could not reach."""
+        self.p2p_ports: set[int] = set()
+        self.port_problems: list[str] = []
+        """The listeners that need another port on the host, each with the reason and the port to publish."""
         self.targets: dict[str, tuple[str, int]] = {}
         """By the node's setting: an address on the host that must accept connections before the node is stopped."""
+        self.dialled: set[str] = set()
+        """The names of the containers that its settings refer to."""
 
     def translated(self, value: str) -> str:
         """Return a setting with the addresses in it translated; anything else stays as it is."""
@@ -89,21 +93,22 @@ class Network:
 
     def _host_address(self, host: str, port: int, *, is_public: bool = False) -> tuple[str, int] | None:
         """Return address and port on the host, None for an address that means the same there."""
-        if host in (*_ANY, *_LOOPBACK, *self._facts["names"]):
+        if host in (*_ANY, *_LOOPBACK, *self.facts["names"]):
             return self.listener(port, is_public=is_public) if port in self._is_loopback else None
-        if host in (*_HOST_NAMES, *self._facts["gateways"]):
+        if host in (*_HOST_NAMES, *self.facts["gateways"]):
             return self._target(host, port, ("127.0.0.1", port))
-        container = next((container for container in self._facts["containers"] if host in container["names"]), None)
+        container = next((each["container"] for each in self.facts["containers"] if host in each["names"]), None)
         if container is None:
             return None
+        self.dialled.add(container["name"])
         new_address = self._moved.get(container["name"], {}).get(port)
         if new_address:
             return ("127.0.0.1" if new_address[0] in _ANY else new_address[0], new_address[1])
-        published = _published(container["published_ports"], port)
+        published = self._find_binding(container, port)
         if published is None or published.changes:
-            service = container["service"] or container["name"]
             reason = "published on a different port with each start" if published else "not published"
-            self._require_published_port(service, port, f"{host}:{port} ({reason})", "127.0.0.1:")
+            self._required.add_reason(f"Container {self.container['name']} connects to {host}:{port} ({reason}).")
+            self._required.publish(container, f"127.0.0.1:{self._required.choose_port(container, port)}:{port}")
             return None
         return self._target(
             host, port, ("127.0.0.1" if published.address in _ANY else published.address, published.port)
@@ -117,28 +122,93 @@ class Network:
     def open_ports(self) -> dict[str, str]:
         """The new listen addresses, by the gateway address and old port that containers connect to.
 
-        Excludes P2P ports, and ports that other containers could not reach.
+        Excludes P2P ports, ports that other containers could not reach, and those that are taken at the gateway.
         """
-        gateway = self._facts["host_gateway"]
+        taken = {*self.facts["gateway_ports"], *self.p2p_ports}
+        taken |= {each["host_port"] for each in self._bindings() if each["host_port"] != each["container_port"]}
         return {
-            f"{gateway}:{port}": address
+            f"{self.gateway}:{port}": address
             for port, address in self.listeners.items()
-            if gateway and port not in self._unforwarded_ports
+            if self.facts["host_gateway"] and not self._is_loopback[port] and port not in taken
         }
+
+    @property
+    def gateway_bindings(self) -> dict[str, str]:
+        """The new listen addresses, by the gateway addresses at which the container has published its ports."""
+        return {
+            f"{each['host_address']}:{each['host_port']}": self.listeners[each["container_port"]]
+            for each in self._bindings()
+            if self._is_at_gateway(each)
+            and each["container_port"] in self.listeners
+            and not self._is_loopback[each["container_port"]]
+        }
+
+    def _bindings(self) -> list[PublishedPort]:
+        return [each for each in self.container["published_ports"] if _is_tcp4(each)]
+
+    def _is_at_gateway(self, binding: PublishedPort) -> bool:
+        return binding["host_address"] in (self.facts["host_gateway"], *self.facts["gateways"])
+
+    def _find_binding(self, container: Container, port: int) -> _Published | None:
+        """Return where a TCP port is published for the host. A binding at the gateway is meant for containers."""
+        is_own = container is self.container
+        addresses = [
+            _Published(str(each["host_address"]), int(each["host_port"]), bool(each["changes"]))
+            for each in container["published_ports"]
+            if each["container_port"] == port and _is_tcp4(each) and not (is_own and self._is_at_gateway(each))
+        ]
+        # Prefer a fixed, unprivileged port that everyone reaches.
+        return max(
+            addresses, key=lambda each: (not each.changes, each.port >= FIRST_PORT, each.address in _ANY), default=None
+        )
+
+    def expose_to_containers(self, port: int) -> int:
+        """Return the gateway's port that leads to a container port before and after the move, and have it published."""
+        fixed = [each for each in self._bindings() if not each["changes"] and each["host_port"] >= FIRST_PORT]
+        own = [each for each in fixed if each["container_port"] == port]
+        reachable = [each["host_port"] for each in own if each["host_address"] in (*_ANY, self.gateway)]
+        if port in reachable:
+            return port
+        # Under its old number, it can keep its name too.
+        taken = {*self.facts["gateway_ports"], *(each["host_port"] for each in fixed if each not in own)}
+        if port not in taken and port >= FIRST_PORT and port not in self.p2p_ports:
+            host_port = port
+        elif reachable:
+            return reachable[0]
+        elif own:
+            host_port = own[0]["host_port"]
+        else:
+            host_port = self._required.choose_port(self.container, port)
+            is_loopback = self.listeners.get(port, "").startswith("127.0.0.1:")
+            # Unpublished, the unit would listen under the old number.
+            self._required.publish(self.container, f"{'127.0.0.1:' if is_loopback else ''}{host_port}:{port}")
+            if not is_loopback:
+                return host_port
+        self._required.publish(self.container, f"{self.gateway}:{host_port}:{port}")
+        return host_port
+
+    def expose_to_host(self, port: int) -> str:
+        """Return the host's address that leads to a container port before and after the move, and have it published."""
+        binding = self._find_binding(self.container, port)
+        if binding and not binding.changes and binding.port >= FIRST_PORT:
+            return f"{'127.0.0.1' if binding.address in _ANY else binding.address}:{binding.port}"
+        host_port = self._required.choose_port(self.container, port)
+        self._required.publish(self.container, f"{'' if port in self.p2p_ports else '127.0.0.1:'}{host_port}:{port}")
+        return f"127.0.0.1:{host_port}"
 
     @property
     def names(self) -> Sequence[str]:
         """Return the names and addresses of the container in its networks."""
-        return self._facts["names"]
+        return self.facts["names"]
 
     @property
     def subnets(self) -> Sequence[str]:
         """Return the networks of other containers that reach it."""
-        return self._facts["subnets"]
+        return self.facts["subnets"]
 
     def published_at(self, port: int) -> tuple[str, int]:
         """Return where a port of the container is published on the host; 127.0.0.1 for one that is not."""
-        published = _published(self._container["published_ports"], port) or _Published("127.0.0.1", port)
+        published = self._find_binding(self.container, port) or _Published("127.0.0.1", port)
         return published.address, published.port
 
     def own_ports(self) -> list[int]:
@@ -148,34 +218,39 @@ class Network:
     def listener(self, port: int, *, is_public: bool) -> tuple[str, int]:
         # An unpublished port was only for other containers, but P2P peers have to reach the node.
         unpublished = _Published("0.0.0.0" if is_public else "127.0.0.1", port)
-        address, host_port, changes = _published(self._container["published_ports"], port) or unpublished
+        address, host_port, changes = self._find_binding(self.container, port) or unpublished
         if self._is_loopback[port]:
             # Connections from outside of the container did not reach it, published or not.
             address = "127.0.0.1"
         reason = ""
         if changes:
             reason = "changes with each start"
-        elif host_port < _FIRST_PORT:
+        elif host_port < FIRST_PORT:
             reason = "privileged"
-        elif host_port in self._facts["host_ports"]:
+        elif host_port in self.facts["host_ports"]:
             reason = "already in use"
         if reason:
-            service = self._container["compose_service"] or self._container["name"]
-            self._require_published_port(
-                service, port, f"port {host_port} ({reason})", "" if is_public else "127.0.0.1:"
+            binding = f"{'' if is_public else '127.0.0.1:'}{self._required.choose_port(self.container, port)}:{port}"
+            self._required.add_reason(
+                f"Container {self.container['name']} needs port {host_port} on the host ({reason})."
             )
+            self._required.publish(self.container, binding)
+            self.port_problems.append(f'port {host_port} ({reason}; publish it as "{binding}")')
         self.listeners[port] = f"{address}:{host_port}"
-        if is_public or self._is_loopback[port]:
-            self._unforwarded_ports.add(port)
+        if is_public:
+            self.p2p_ports.add(port)
         return address, host_port
 
-    def _require_published_port(self, service: str, port: int, reason: str, address: str) -> None:
-        if (service, port) not in self._publish:
-            host_port = next(
-                number for number in range(max(port, _FIRST_PORT), 1 << 16) if number not in self._used_ports
-            )
-            self._used_ports.add(host_port)
-            self._publish[service, port] = (reason, f"{address}{host_port}:{port}")
+    def list_lost_bindings(self) -> list[str]:
+        """Return the published addresses that the unit will not serve, because it has one address for each port."""
+        lost = []
+        for each in self._bindings():
+            port, address = each["container_port"], f"{each['host_address']}:{each['host_port']}"
+            if port not in self.listeners or self._is_loopback[port] or self._is_at_gateway(each):
+                continue
+            if self.listeners[port] not in (address, f"0.0.0.0:{each['host_port']}"):
+                lost.append(address)
+        return lost
 
     def steps(self) -> Iterator[str]:
         """Yield the plan's steps for the network changes."""
@@ -186,46 +261,35 @@ class Network:
             yield f"Configure the node to connect to {', '.join(reached)}."
         if self.listeners:
             # The plan's additions to the Compose file map the name to the host.
-            is_found = self._facts["host_gateway"] and self._container["compose_service"]
+            is_found = self.facts["host_gateway"] and self.container["compose_service"]
             warning = "" if is_found else " Other containers can no longer reach it by name."
             yield f"Configure the node to listen on {', '.join(self.listeners.values())}.{warning}"
-        public_ports = [address for address in self.listeners.values() if not address.startswith("127.0.0.1:")]
-        if public_ports:
-            yield (
-                f"Before you apply this plan, allow connections to {', '.join(public_ports)} in the host's firewall, "
-                "if it has one: published container ports bypass ufw and firewalld, but the ports of a systemd unit "
-                "do not."
-            )
 
     def refusals(self) -> Iterator[str]:
-        """Yield why the node cannot run on the host, with the remedy, once every setting is translated."""
-        name, files = self._container["name"], ", ".join(self._container["compose_files"])
-        if self._facts["swarm_service"]:
+        """Yield why the container's process cannot run on the host, with the remedy."""
+        name = self.container["name"]
+        if self.facts["swarm_service"]:
             yield (
-                f"Docker Swarm would restart container {name} for its service {self._facts['swarm_service']}. Start "
+                f"Docker Swarm would restart container {name} for its service {self.facts['swarm_service']}. Start "
                 "the sequencer with Docker Compose or docker run instead."
             )
-        if self._facts["neighbour_ports"]:
-            ports = ", ".join(map(str, self._facts["neighbour_ports"]))
+        if self.facts["neighbour_ports"]:
+            ports = ", ".join(map(str, self.facts["neighbour_ports"]))
             yield (
                 f"Another process in container {name} listens on port {ports} and would stop with the container. Run "
                 "it in a separate container."
             )
-        if self._publish:
-            reasons = ", ".join(reason for reason, _line in self._publish.values())
-            lines = ", ".join(f'"{line}" for {service}' for (service, _port), (_reason, line) in self._publish.items())
-            yield (
-                f"The node needs addresses that it cannot use on the host: {reasons}. Add to ports"
-                f"{f' in {files}' if files else ''}: {lines}. Then recreate these containers, and run again."
-            )
 
 
-def _published(ports: Sequence[PublishedPort], port: int) -> _Published | None:
-    """Return where a TCP port of a container is published at an IPv4 address of the host."""
-    addresses = [
-        _Published(str(entry["host_address"]), int(entry["host_port"]), bool(entry["changes"]))
-        for entry in ports
-        if entry["container_port"] == port and entry["protocol"] == "tcp" and ":" not in entry["host_address"]
-    ]
-    # Prefer a fixed, unprivileged port.
-    return max(addresses, key=lambda published: (not published.changes, published.port >= _FIRST_PORT), default=None)
+def describe_firewall(networks: Sequence[Network]) -> Iterator[str]:
+    """Yield the plan's step for the ports that other hosts and containers connect to."""
+    listeners = [address for network in networks for address in network.listeners.values()]
+    if public := [address for address in listeners if not address.startswith("127.0.0.1:")]:
+        yield (
+            f"Before you apply this plan, allow connections to {', '.join(public)} in the host's firewall, if it has "
+            "one: published container ports bypass ufw and firewalld, but the ports of a systemd unit do not."
+        )
+
+
+def _is_tcp4(binding: PublishedPort) -> bool:
+    return binding["protocol"] == "tcp" and ":" not in binding["host_address"]

@@ -24,7 +24,7 @@ from ...module_utils._system.errors import HaError, printable
 from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.unit_file import UnitFileError
 from ...module_utils._system.unit_writer import Command, Units, Variable, Words
-from ...module_utils._types.adoption import AdoptFacts, MoveEnd, NetworkFacts, OtherContainer
+from ...module_utils._types.adoption import Adopted, AdoptFacts, MoveEnd
 from ...module_utils._types.strays import Container, Origin
 from .._config import effective as _effective
 from .._config import node_yaml as _node_yaml
@@ -33,9 +33,11 @@ from .._config.node_paths import node_paths
 from .._findings.typed_command import typed_command
 from .._run.addresses import host_and_port
 from .client import Client, ClientStaysError, plan_client
-from .compose import Override, override
-from .network import Network
+from .neighbours import check_neighbours
+from .network import Network, describe_firewall
+from .required_changes import RequiredChanges
 from .secret_arguments import replace_secrets
+from .surroundings import list_staying, plan_surroundings
 
 # An absolute path, but not a multiaddress such as /ip4/0.0.0.0/tcp/7676.
 _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
@@ -66,7 +68,7 @@ class Plan(t.NamedTuple):
     unit_texts: t.Mapping[str, str] = types.MappingProxyType({})
     """All new units by name, including those of the execution client and its sidecars."""
     compose: t.Sequence[str] = ()
-    """What to add to a Compose file: a sentence, and the lines."""
+    """What to change in the Compose files: for each project, a sentence, the lines and a command."""
 
 
 def target(unit: str, overrides: Mapping[str, object], health_timeout: float) -> Target:
@@ -76,8 +78,8 @@ def target(unit: str, overrides: Mapping[str, object], health_timeout: float) ->
 
 def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
     """Return how to reach ``state``. Raises HaError with the reason and a remedy."""
-    adoption = facts["adoption"] or {"phase": "", "old": "", "before": "", "after": ""}
-    unit, phase, old = f"{target.unit}.service", adoption["phase"], adoption["old"]
+    adoption = facts["adoption"] or {"phase": ""}
+    unit, phase = f"{target.unit}.service", adoption["phase"]
     if phase in ("adopting", "returning"):
         return Plan(
             [f"Finish the move that run {adoption['run']} started."],
@@ -86,14 +88,7 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
             phase,
         )
     if state == "returned":
-        if phase != "adopted":
-            return Plan([], f"{unit} was not created by an adoption, so there is nothing to undo.")
-        steps = [
-            f"Stop {unit} right after a block, and remove it.",
-            f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
-            f"Start {old} again.",
-        ]
-        return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps))
+        return _plan_undo(facts["adoption"], unit)
     if facts["service"].get("ActiveState") == "active":
         sentence = f"{unit} runs the sequencer. To migrate, run {typed_command()}"
         if facts["adoption"] and facts["adoption"].get("compose_problem"):
@@ -108,49 +103,28 @@ def plan(facts: AdoptFacts, target: Target, state: str) -> Plan:
     return _plan_move(facts, target)
 
 
-def _compose_override(facts: AdoptFacts, client: Client | None, staying: Sequence[OtherContainer]) -> Override | None:
-    """Return the lines to add to the Compose file of the containers that move."""
-    of_client = facts.get("client") if client else None
-    components = [of_client, *of_client["helpers"]] if of_client else []
-    containers = [facts["origin"]["container"], *(component["origin"]["container"] for component in components)]
-    moved = {entry["compose_service"]: entry for entry in containers if entry and entry.get("compose_service")}
-    dependents = [
-        *(facts.get("dependents") or []),
-        *(name for component in components for name in component["dependents"]),
+def _plan_undo(adoption: Adopted | None, unit: str) -> Plan:
+    if adoption is None:
+        return Plan([], f"{unit} was not created by an adoption, so there is nothing to undo.")
+    compose = adoption.get("compose_undo", ())
+    if adoption["phase"] != "adopted":
+        sentence = f"The sequencer runs as before, in {adoption['old']}, so there is nothing to undo."
+        if problem := adoption.get("compose_problem"):
+            return Plan([], f"{sentence} 'docker compose up' does not work yet: {problem}.", compose=compose)
+        return Plan([], sentence)
+    steps = [
+        f"Stop {unit} right after a block, and remove it.",
+        f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
+        f"Start {adoption['old']} again.",
     ]
-    return override(moved, dependents, [entry["service"] for entry in staying if entry["service"]])
+    return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps), compose=compose)
 
 
-def _networks(facts: AdoptFacts, client: Client | None) -> list[NetworkFacts]:
-    """Return the networks of the containers that move."""
-    networks = [facts.get("network"), (facts["client"] or {}).get("network") if client else None]
-    return [network for network in networks if network]
-
-
-def _remaining_containers(facts: AdoptFacts, client: Client | None) -> list[OtherContainer]:
-    """Return the containers that remain in the networks of those that move."""
-    container = facts["origin"]["container"]
-    moved = {
-        *([container["name"]] if container else []),
-        *(component.name for component in (client.components if client else ())),
-    }
-    # Without that address they could not reach the units anyway.
-    reaching = [network for network in _networks(facts, client) if network["host_gateway"]]
-    found = {entry["name"]: entry for network in reaching for entry in network["containers"]}
-    return [entry for name, entry in found.items() if name not in moved]
-
-
-def _forwards(command: _Command) -> dict[str, str]:
-    """Return the new addresses of node and client, by the addresses that the remaining containers connect to."""
-    open_ports = {
-        **(command.network.open_ports if command.network else {}),
-        **(command.client.open_ports if command.client else {}),
-    }
-    return {
-        address: target.replace("0.0.0.0:", "127.0.0.1:")
-        for address, target in open_ports.items()
-        if target != f"0.0.0.0:{address.rpartition(':')[2]}"
-    }
+def describe_next_step(adoption: Adopted | None, state: str) -> list[str]:
+    if state != "returned" or not adoption or not adoption.get("has_remains"):
+        return []
+    uninstall = typed_command("remove", evnode_uninstall="true")
+    return [f"The services of the migration are still installed. To remove them, run {uninstall}"]
 
 
 def outcome(result: MoveEnd, unit: str) -> str:
@@ -188,8 +162,21 @@ def _plan_move(facts: AdoptFacts, target: Target) -> Plan:
         raise HaError(f"{exc.message}. Nothing was changed.") from exc
 
 
+def _plan_command(facts: AdoptFacts, target: Target) -> _Command:
+    """Raise HaError with everything that the operator has to change first."""
+    command = _Command(facts, target)
+    if not command.required:
+        return command
+    if command.client and command.client.network and command.client.network.port_problems:
+        ports = ", ".join(command.client.network.port_problems)
+        without_client = _Command(facts, target, client_stays=f"it cannot listen on the host's {ports}")
+        if not without_client.required:
+            return without_client
+    raise HaError(command.required.format())
+
+
 def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
-    origin, command = facts["origin"], _Command(facts, target)
+    origin, command = facts["origin"], _plan_command(facts, target)
     argv, secret_variables = replace_secrets(command.argv, _SECRET_VARIABLE)
     process, container = origin["process"], origin["container"]
     environment_file = f"/etc/{target.unit}.env"
@@ -201,11 +188,8 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
     interval = block_time
     if _effective.is_on(command.settings, "node.lazy_mode"):
         interval = _effective.seconds(command.settings["node.lazy_block_interval"].value, "node.lazy_block_interval")
-    staying = _remaining_containers(facts, client)
-    changed = _compose_override(facts, client, staying)
-    compose = [changed.sentence(), *changed.lines] if changed else []
-    forwards = _forwards(command) if staying else {}
-    subnets = sorted({subnet for network in _networks(facts, client) for subnet in network["subnets"]})
+    surroundings = plan_surroundings(facts, client, command.networks)
+    lost = [address for network in command.networks for address in network.list_lost_bindings()]
     steps = [
         (
             f"Create the account {target.user}, install the running binary as {command.program} with the unit "
@@ -214,6 +198,8 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         *(f"Copy {source}, which the node reads, to {path}." for source, path in command.files.items()),
         *(_client_steps(client) if client else []),
         *(command.network.steps() if command.network else []),
+        *describe_firewall(command.networks),
+        *([f"Stop serving {', '.join(lost)}, because a unit has one address for each port."] if lost else []),
         f"Stop {old} with SIGTERM right after a block" + (", and keep it from starting at boot." if container else "."),
         f"Rename {origin['home_on_host']} to {target.home} (no data is copied), and start {target.unit}.service.",
         *(
@@ -223,15 +209,8 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         ),
         *filter(None, [command.client_stays]),
         f"If the unit produces no block, roll back and restart {old} with the same block store.",
-        *(
-            [
-                f"Forward connections from the remaining containers to the new units, at {', '.join(forwards)}. "
-                f"Only {', '.join(['this host', *subnets])} may connect."
-            ]
-            if forwards
-            else []
-        ),
-        *compose,
+        *surroundings.describe_forwards(),
+        *surroundings.compose,
     ]
     request = {
         "pid": process["pid"],
@@ -255,9 +234,7 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         "interval_s": interval,
         "patience_s": target.health_timeout + interval,
         "client": client.request(command.client_url) if client else None,
-        "forwards": forwards,
-        "subnets": subnets,
-        "compose": compose,
+        **surroundings._asdict(),
     }
     components = client.components if client else ()
     unit_texts = {target.unit: unit_text, **{component.unit: component.unit_text for component in components}}
@@ -269,12 +246,13 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         **{name: text for component in components for name, text in component.variables.items()},
     }
     sentence = f"The sequencer runs in {old}."
-    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, compose)
+    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, surroundings.compose)
 
 
 def _client_steps(client: Client) -> list[str]:
     """Return the plan's steps for an execution client that moves too."""
     data = f"{client.home_before} to {client.home}" if client.home != client.home_before else ""
+    listeners = ", ".join(client.network.listeners.values()) if client.network else ""
     swap = (
         f"stop container {client.name} with SIGTERM, "
         + (f"rename its data directory {data}" if data else f"leave its data in {client.home}")
@@ -286,7 +264,7 @@ def _client_steps(client: Client) -> list[str]:
             "(no downtime)."
         ),
         *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
-        *([f"Configure the execution client to listen on {', '.join(client.listeners)}."] if client.listeners else []),
+        *([f"Configure the execution client to listen on {listeners}."] if listeners else []),
         *(f"Configure the execution client to write to {new} instead of {old}." for old, new in client.outputs.items()),
         *(
             f"Install container {helper.name}, which shares the client's network, as {helper.unit}.service, with the "
@@ -407,9 +385,12 @@ def _container_refusals(facts: AdoptFacts, container: Container) -> Iterator[str
 
 
 class _Command:
-    """The node's command line for the unit, with the paths that are valid on the host."""
+    """The node's command line for the unit, with the paths that are valid on the host.
 
-    def __init__(self, facts: AdoptFacts, target: Target) -> None:
+    ``client_stays``: a reason to leave the execution client in its container.
+    """
+
+    def __init__(self, facts: AdoptFacts, target: Target, client_stays: str | None = None) -> None:
         self._origin, self._target = facts["origin"], target
         arguments = self._origin["process"]["arguments"][1:]
         self.line = flags.parse(arguments)
@@ -418,10 +399,18 @@ class _Command:
         self.program = f"/usr/local/lib/{target.unit}/{os.path.basename(self._origin['program'])}"
         self.files: dict[str, str] = {}
         self.uses_docker = (self._origin["container"] or {}).get("engine") == "docker"
-        self.client, self.client_stays = _client(facts, target, self.line.application)
+        self.required = _start_required_changes(facts)
+        try:
+            self.client = _client(facts, target, self.line.application, self.required, client_stays)
+            self.client_stays = None
+        except ClientStaysError as exc:
+            self.required = _start_required_changes(facts)
+            self.client = None
+            self.client_stays = _describe_staying_client(facts, exc.message)
         moved = {self.client.name: self.client.ports} if self.client else {}
         network = facts["network"]
-        self.network = Network(network, self._origin["container"], moved) if network else None
+        self.network = Network(network, self._origin["container"], self.required, moved) if network else None
+        self.networks = [each for each in (self.network, self.client and self.client.network) if each]
         self._require_adoptable()
         self.store = self._store()
         directory = self._absolute(str(self.settings["signer.signer_path"].value))
@@ -436,6 +425,13 @@ class _Command:
         refusal = next(self.network.refusals(), None) if self.network else None
         if refusal:
             raise HaError(f"{refusal} Nothing was changed.")
+        self._check_neighbours(facts)
+
+    def _check_neighbours(self, facts: AdoptFacts) -> None:
+        client_ports = self.client.ports if self.client else ()
+        networks = [(each, () if each is self.network else client_ports) for each in self.networks]
+        staying = [each["container"]["name"] for each in list_staying(facts, self.client, self.networks)]
+        check_neighbours(networks, staying, self.required)
 
     @property
     def stays(self) -> bool:
@@ -580,17 +576,30 @@ def _start_dependencies(command: _Command) -> list[str]:
     return [*(["docker.service"] if command.uses_docker else []), *client]
 
 
-def _client(facts: AdoptFacts, target: Target, application: Sequence[str]) -> tuple[Client | None, str | None]:
-    """Return the unit that the execution client gets, if it runs in a container, or why it stays there."""
+def _start_required_changes(facts: AdoptFacts) -> RequiredChanges:
+    components = [each for each in (facts, facts.get("client")) if each]
+    return RequiredChanges(
+        {each["origin"]["container"]["name"]: network for each in components if (network := each.get("network"))}
+    )
+
+
+def _client(
+    facts: AdoptFacts, target: Target, application: Sequence[str], required: RequiredChanges, stays: str | None
+) -> Client | None:
+    """Return the unit that the execution client gets, if it runs in a container. Raises ClientStaysError."""
     client = facts.get("client")
     if not client:
-        return None, None
-    rpc_port = urlsplit(flags.execution_url(application) or "").port or 0
-    try:
-        return plan_client(client, target.unit, rpc_port), None
-    except ClientStaysError as exc:
-        stays = f"Leave the execution client in container {client['name']}: {exc.message}."
-        return None, f"{stays} You then have to install an execution client on each new host: see docs/migrate/evm.md."
+        return None
+    if stays:
+        raise ClientStaysError(stays)
+    return plan_client(client, target.unit, required, urlsplit(flags.execution_url(application) or "").port or 0)
+
+
+def _describe_staying_client(facts: AdoptFacts, reason: str) -> str:
+    return (
+        f"Leave the execution client in container {(facts['client'] or {})['name']}: {reason}. You then have to "
+        "install an execution client on each new host: see docs/migrate/evm.md."
+    )
 
 
 def _unit_text(target: Target, command: _Command, arguments: Sequence[str | Variable], environment_file: str) -> str:

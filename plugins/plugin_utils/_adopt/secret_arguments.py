@@ -9,21 +9,23 @@ from __future__ import annotations
 from collections.abc import Collection, Sequence
 
 from ...module_utils._node import flags
+from ...module_utils._node.client_flags import JWT_FLAG
 from ...module_utils._system.unit_writer import Variable
+
+PEER_FLAGS = ("trusted-peers", "bootnodes")
 
 
 def replace_secrets(
-    words: Sequence[str], variable: str, *, paths: Collection[str] = (), secrets: Collection[str] = ()
+    words: Sequence[str], variable: str, *, public: Collection[str] = (), secrets: Collection[str] = ()
 ) -> tuple[list[str | Variable], dict[str, str]]:
     """Return the arguments with each secret replaced by ``VARIABLE_1`` and so on, and these variables.
 
-    ``paths``: flags with a secret-like name whose value is a path. ``secrets``: flags that hold a secret under another
-    name.
+    ``public``: flags that only look as if they held a secret. ``secrets``: flags that hold one under another name.
     """
 
     def is_secret(flag: str, value: str) -> bool:
         name = flag.lstrip("-")
-        return name in secrets or (name not in paths and flags.holds_secret(name, value))
+        return name in secrets or (name not in public and flags.holds_secret(name, value))
 
     variables: dict[str, str] = {}
     arguments: list[str | Variable] = []
@@ -43,3 +45,8 @@ def replace_secrets(
             arguments.append(word)
         previous = word if word.startswith("-") and not equals else ""
     return arguments, variables
+
+
+def replace_client_secrets(words: Sequence[str], variable: str) -> tuple[list[str | Variable], dict[str, str]]:
+    """Like ``replace_secrets``, for an execution client. The ID in an enode looks like a user name, but is public."""
+    return replace_secrets(words, variable, public=[JWT_FLAG, *PEER_FLAGS], secrets=["ethstats"])

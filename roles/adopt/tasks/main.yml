@@ -13,7 +13,8 @@
   ansible.builtin.debug:
     msg: >-
       {{ adopt_plan.steps + adopt_plan.unit_text.splitlines() + ['To approve exactly this plan: evnode_approved_plan=' ~
-         adopt_plan.fingerprint] if adopt_plan.steps else [adopt_plan.sentence] + adopt_plan.compose }}
+         adopt_plan.fingerprint] if adopt_plan.steps else
+         [adopt_plan.sentence] + adopt_plan.compose + adopt_plan.next_step }}
 
 - name: Move the sequencer
   when: adopt_plan.steps | length > 0
@@ -33,7 +34,7 @@
       register: adopt_moved
     - name: Report the result of the move
       ansible.builtin.debug:
-        msg: "{{ [adopt_moved.sentence] + adopt_moved.compose }}"
+        msg: "{{ [adopt_moved.sentence] + adopt_moved.compose + adopt_moved.next_step }}"
       when: not ansible_check_mode
   always:
     - name: Release the run lock
@@ -43,3 +44,15 @@
       vars:
         discovery_chain:
           run: "{{ adopt_run }}"
+
+- name: Check the forwards, and wait up to 90 s for the peers to reconnect
+  evnode.sequencer_ha.adopt:
+    state: connected
+    unit: "{{ evnode_unit }}"
+  register: adopt_connected
+  when: not (ansible_check_mode and adopt_plan.steps | length > 0)
+
+- name: Report the repaired forwards
+  ansible.builtin.debug:
+    msg: "{{ adopt_connected.steps }}"
+  when: adopt_connected.steps | default([]) | length > 0

@@ -174,6 +174,21 @@ def test_narrow_terminal_does_not_split_a_value(monkeypatch: pytest.MonkeyPatch)
     assert [line.strip() for line in shown][-1] == peers and len(shown) == 3
 
 
+def test_narrow_terminal_does_not_split_a_compose_block(monkeypatch: pytest.MonkeyPatch) -> None:
+    callback, shown = stages.CallbackModule(), []
+    monkeypatch.setattr(callback, "_columns", 20)
+    monkeypatch.setattr(callback._display, "display", lambda text, **_options: shown.append(text))
+    block = [
+        "services:",
+        "    ports: ['7676:7676', '30303:30303']",
+        "Then run:",
+        "cd /srv && docker compose up --detach",
+    ]
+    for line in (*block, "A sentence that is wrapped"):
+        callback._print(line)
+    assert shown[:4] == block and len(shown) == 6
+
+
 def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> None:
     """It also prints the status command, as it has to be typed on this controller."""
     status = {"status": complete(Status, {"mode": "raft", "leader": True, "height": 7, "unit_active": True})}

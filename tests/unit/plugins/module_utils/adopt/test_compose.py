@@ -34,7 +34,10 @@ def adoption(commands: Commands) -> types.SimpleNamespace:
     commands.answer(["docker", "inspect"], json.dumps([{"Config": {"Labels": each}} for each in labels]))
     commands.answer(["docker", "compose", "version"], "2.39.4\n")
     return types.SimpleNamespace(
-        **vars(old("c0ffee")), client=types.SimpleNamespace(components=(old("beef"),)), compose=("add this:",)
+        **vars(old("c0ffee")),
+        client=types.SimpleNamespace(components=(old("beef"),)),
+        compose=("add this:",),
+        phase="adopted",
     )
 
 
@@ -52,6 +55,17 @@ def test_the_result_comes_from_compose_config(
     commands.answer(["env"], output, rc=code, stderr=expected if code else "")
     assert compose.find_problem(adoption, run=commands) == expected  # type: ignore[arg-type]
     assert commands.starting_with("env")[0][1:] == ["--chdir=/srv/chain", "docker", "compose", "config", "--services"]
+
+
+@pytest.mark.parametrize(
+    ("output", "expected"), [("reth\nsequencer\n", ""), ("reth\n", "it would not start sequencer")]
+)
+def test_after_an_undo_compose_has_to_start_them_again(
+    adoption: types.SimpleNamespace, commands: Commands, output: str, expected: str
+) -> None:
+    adoption.phase = "returned"
+    commands.answer(["env"], output)
+    assert compose.find_problem(adoption, run=commands) == expected  # type: ignore[arg-type]
 
 
 def options_for(adoption: types.SimpleNamespace, commands: Commands, **project: str) -> list[str]:

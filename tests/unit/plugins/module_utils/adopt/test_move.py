@@ -270,5 +270,5 @@ def test_the_record_of_an_earlier_version_is_read(tmp_path: Path) -> None:
         "client": None,
         "forwards": {},
         "subnets": [],
-        "compose": [],
+        **{name: [] for name in ("compose", "compose_undo", "published", "peers")},
     }

@@ -14,7 +14,11 @@ from typing import Any
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.network import names_of, read_network
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.network import (
+    names_of,
+    read_network,
+    read_published_ports,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 from tests.unit.plugins.conftest import Commands
 
@@ -42,6 +46,8 @@ def container(identity: str, name: str, ports: dict[str, Any], network: str, **l
     return {
         "Id": identity,
         "Name": f"/{name}",
+        "State": {"Pid": 0},
+        "Mounts": [],
         "HostConfig": {"PortBindings": {"8551/tcp": [{"HostIp": "", "HostPort": "18551"}]}},
         "Config": {"Labels": labels or None},
         "NetworkSettings": {"Ports": ports, "Networks": {network: address}},
@@ -86,32 +92,28 @@ def test_a_containers_ports_are_separate_from_the_hosts(tmp_path: Path, engine: 
     )
     facts = read_network(PID, seq, run=engine, proc=str(tmp_path))
 
+    (other,) = facts.pop("containers")
+    assert (other["container"]["name"], other["container"]["compose_service"]) == ("geth", "execution")
+    assert other["names"] == ["172.18.0.4", "beef00beef00", "execution", "geth", "geth-alias"]
+    assert [each["host_port"] for each in other["container"]["published_ports"]] == [18551]
+    assert facts.pop("program")["arguments"] == []
     assert facts == {
         "listeners": [{"port": 6060, "is_loopback": True}, {"port": 7331, "is_loopback": False}],
         "neighbour_ports": [8080],
-        "host_ports": [22],
+        "host_ports": [22, 18551],
+        "gateway_ports": [22, 18551],
         "gateways": ["172.18.0.1"],
         "subnets": ["172.18.0.0/16"],
         "host_gateway": "172.17.0.1",
         "names": ["172.18.0.3", "c0ffeec0ffee", "seq", "seq-alias", "sequencer"],
         "swarm_service": None,
-        "containers": [
-            {
-                "name": "geth",
-                "service": "execution",
-                "names": ["172.18.0.4", "beef00beef00", "execution", "geth", "geth-alias"],
-                "published_ports": [
-                    {
-                        "container_port": 8551,
-                        "protocol": "tcp",
-                        "host_address": "127.0.0.1",
-                        "host_port": 18551,
-                        "changes": False,
-                    }
-                ],
-            }
-        ],
+        "host_connections": [],
     }
+
+
+def test_the_ports_of_stopped_containers_count_as_published(engine: Commands) -> None:
+    assert read_published_ports(engine, "docker", without=["seq", OTHER]) == {18551: "geth"}
+    assert ["docker", "ps", "--quiet", "--no-trunc", "--all"] in engine.asked
 
 
 def test_the_hostname_of_a_container_is_one_of_its_names() -> None:

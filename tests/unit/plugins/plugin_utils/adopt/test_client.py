@@ -12,12 +12,13 @@ import re
 from typing import Any
 
 import pytest
-import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt import client as adopt_client
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt import plan as _adopt
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt.required_changes import RequiredChanges
+from tests.unit.plugins.plugin_utils.adopt.compose_facts import PROJECT, neighbour, network_facts, parse_blocks
 from tests.unit.plugins.plugin_utils.adopt.test_plan import TARGET, in_terminal
 from tests.unit.plugins.plugin_utils.adopt.test_plan import facts as node_facts
 
@@ -35,22 +36,23 @@ def facts(*more: str, listeners: tuple[int, ...] = (8545, 8551, 9001, 30303), **
         origin.PublishedPort(port, "tcp", address, host_port) for port, (address, host_port) in PORTS.items()
     )
     container = origin.Container(
-        "beef", "docker", None, name="chain-reth-1", main_pid=9, compose_service="reth", published_ports=published
-    )
+        "beef", "docker", None, name="chain-reth-1", main_pid=9, compose_service="reth", published_ports=published,
+        **PROJECT,
+    )  # fmt: skip
     described = origin.Origin(
         origin.Process(9, 2000, 0, "root", "ev-reth", (*RETH, *more)), origin.CONTAINER, "/usr/bin/ev-reth", "/",
         None, None, None, unit=None, main_pid=None, terminal=None, manager=None, ancestors=(), container=container,
     )  # fmt: skip
-    network = {
-        "listeners": [{"port": port, "is_loopback": False} for port in listeners], "neighbour_ports": [],
-        "host_ports": [], "gateways": [], "host_gateway": "172.17.0.1", "names": ["reth"],
-        "swarm_service": None, "containers": [], "subnets": ["172.18.0.0/16"],
-    }  # fmt: skip
+    network = network_facts(listeners, names=["reth"], subnets=["172.18.0.0/16"])
     return {
         "name": "chain-reth-1", "stays": "", "origin": dataclasses.asdict(described), "variables": [],
         "dependents": ["explorer", "sequencer"], "data": "/data", "data_on_host": "/var/lib/docker/volumes/reth/_data",
         "has_own_disk": False, "needs_libraries": False, "network": network, "helpers": [], **changes,
     }  # fmt: skip
+
+
+def plan_client(client: dict[str, Any], unit: str = "ev-node", rpc_port: int = 0) -> adopt_client.Client:
+    return adopt_client.plan_client(client, unit, RequiredChanges({}), rpc_port)
 
 
 def start_line(client: adopt_client.Client) -> str:
@@ -60,7 +62,7 @@ def start_line(client: adopt_client.Client) -> str:
 
 
 def test_paths_and_addresses_are_those_of_the_host() -> None:
-    client = adopt_client.plan_client(facts(), "ev-node")
+    client = plan_client(facts())
     assert start_line(client) == (
         "/usr/local/lib/ev-node-client/ev-reth node --chain=/var/lib/ev-node-client/files/genesis.json "
         "--datadir=/var/lib/ev-node-client/data --metrics=0.0.0.0:9001 --http --http.addr=127.0.0.1 "
@@ -73,9 +75,7 @@ def test_paths_and_addresses_are_those_of_the_host() -> None:
 
 
 def test_data_on_a_disk_of_its_own_stays_there() -> None:
-    client = adopt_client.plan_client(
-        facts("--ipcpath=/tmp/reth.ipc", data_on_host="/srv/reth", has_own_disk=True), "ev-node"
-    )
+    client = plan_client(facts("--ipcpath=/tmp/reth.ipc", data_on_host="/srv/reth", has_own_disk=True), "ev-node")
     assert (client.home_before, client.home) == ("/srv/reth", "/srv/reth")
     assert "--datadir=/srv/reth" in start_line(client)
     assert "--ipcpath=/srv/reth/reth.ipc" in start_line(client)
@@ -92,7 +92,7 @@ def test_data_on_a_disk_of_its_own_stays_there() -> None:
     ],
 )
 def test_logs_and_sockets_move_into_the_data_directory(flag: str, old: str, new: str) -> None:
-    client = adopt_client.plan_client(facts(f"--{flag}", old), "ev-node")
+    client = plan_client(facts(f"--{flag}", old))
     assert f" --{flag}=/var/lib/ev-node-client/data/{new} " in start_line(client)
 
 
@@ -106,14 +106,14 @@ def test_the_plan_reports_the_new_log_directory() -> None:
 
 def test_a_log_file_that_is_standard_output_is_dropped() -> None:
     """In a unit, standard output is a socket, which cannot be opened by its path."""
-    assert "log.file" not in start_line(adopt_client.plan_client(facts("--log.file", "/dev/stdout"), "ev-node"))
+    assert "log.file" not in start_line(plan_client(facts("--log.file", "/dev/stdout")))
 
 
 @pytest.mark.parametrize("flag", ["--chain", "--authrpc.jwtsecret"])
 def test_dropping_the_log_file_gives_no_other_flag_a_value(flag: str) -> None:
     """The migration would take that path for root's choice, and give the file to the client on new members."""
     with pytest.raises(adopt_client.ClientStaysError, match="would become the value of another flag"):
-        adopt_client.plan_client(facts(flag, "--log.file=/dev/null", "../../../../etc/profile.d/site.sh"), "ev-node")
+        plan_client(facts(flag, "--log.file=/dev/null", "../../../../etc/profile.d/site.sh"))
 
 
 @pytest.mark.parametrize(
@@ -127,17 +127,19 @@ def test_dropping_the_log_file_gives_no_other_flag_a_value(flag: str) -> None:
 )
 def test_the_plan_names_a_file_that_compose_reads(files: tuple[str, ...], expected: str) -> None:
     node = node_facts(compose_service="sequencer", compose_files=files, compose_directory="/srv/chain")
-    assert _adopt.plan(node, TARGET, "adopted").compose[0].endswith(f"add this to {expected}:")
+    assert _adopt.plan(node, TARGET, "adopted").compose[0].endswith(f"merge this into {expected}:")
 
 
 def test_on_the_hosts_network_it_listens_as_before() -> None:
-    client = adopt_client.plan_client(facts(network=None), "ev-node")
+    client = plan_client(facts(network=None))
     assert "--metrics 0.0.0.0:9001 --http --http.addr 0.0.0.0 --authrpc.addr=0.0.0.0" in start_line(client)
 
 
 def helper(*ports: int, **changes: Any) -> dict[str, Any]:
     """The facts of a sidecar."""
-    container = origin.Container("f00d", "docker", None, name="chain-shim-1", main_pid=11, compose_service="shim")
+    container = origin.Container(
+        "f00d", "docker", None, name="chain-shim-1", main_pid=11, compose_service="shim", **PROJECT
+    )
     described = origin.Origin(
         origin.Process(11, 3000, 0, "root", "python3", ("python3", "/shim.py", "--token", "s3cr3t")), origin.CONTAINER,
         "/usr/bin/python3.11", "/app", None, None, None, unit=None, main_pid=None, terminal=None, manager=None,
@@ -159,7 +161,7 @@ def beside(*ports: int, published: dict[int, tuple[str, int]] | None = None) -> 
 
 
 def test_a_sidecar_gets_a_unit_that_starts_and_stops_with_the_client() -> None:
-    client = adopt_client.plan_client(beside(8645, 8651), "ev-node", 8645)
+    client = plan_client(beside(8645, 8651), "ev-node", 8645)
     (shim,) = client.helpers
     assert shim.unit == "ev-node-client-shim"
     assert f"Wants=network-online.target {shim.unit}.service" in client.unit_text
@@ -176,7 +178,7 @@ def test_a_sidecar_gets_a_unit_that_starts_and_stops_with_the_client() -> None:
 
 
 def test_a_public_sidecar_stays_public() -> None:
-    (shim,) = adopt_client.plan_client(beside(8645, published={8645: ("0.0.0.0", 8645)}), "ev-node").helpers
+    (shim,) = plan_client(beside(8645, published={8645: ("0.0.0.0", 8645)})).helpers
     assert "IPAddress" not in shim.unit_text
 
 
@@ -196,14 +198,14 @@ def test_a_public_sidecar_stays_public() -> None:
 )
 def test_ports_that_would_change_for_a_sidecar_are_reported(published: dict[int, tuple[str, int]], reason: str) -> None:
     with pytest.raises(adopt_client.ClientStaysError, match=re.escape(reason)):
-        adopt_client.plan_client(beside(8645, 8651, published=published), "ev-node")
+        plan_client(beside(8645, 8651, published=published))
 
 
 def test_compose_no_longer_starts_the_sidecars() -> None:
-    node = node_facts(compose_service="sequencer", compose_files=("compose.yml",))
+    node = node_facts(compose_service="sequencer", **PROJECT)
     plan = _adopt.plan({**node, "client": beside(8645)}, TARGET, "adopted")
     assert [*plan.unit_texts] == ["ev-node", "ev-node-client", "ev-node-client-shim"]
-    services = yaml.safe_load("\n".join(plan.compose[1:]))["services"]
+    services = parse_blocks(plan.compose)["/srv/chain/docker-compose.override.yml"]
     assert services["shim"] == services["reth"] == {"profiles": ["moved"]}
     assert "s3cr3t" not in json.dumps([plan.steps, dict(plan.unit_texts)])
     assert re.search(r"^After=.* ev-node-client\.service ev-node-client-shim\.service$", plan.unit_text, re.MULTILINE)
@@ -213,7 +215,7 @@ def test_compose_no_longer_starts_the_sidecars() -> None:
     "given", [("--nodekeyhex=s3cr3t",), ("--ethstats", "node:s3cr3t@stats:3000", "--api-key", "s3cr3t")]
 )
 def test_a_secret_of_its_command_line_is_for_root_only(given: tuple[str, ...]) -> None:
-    client = adopt_client.plan_client(facts(*given), "ev-node")
+    client = plan_client(facts(*given))
     assert "s3cr3t" not in client.unit_text
     assert "s3cr3t" in client.variables["CLIENT_SECRET_1"]
     assert client.environment_file == "/etc/ev-node-client.env"
@@ -251,18 +253,11 @@ def test_the_plan_reports_why_a_client_stays_in_its_container(
 
 
 def test_the_node_uses_the_new_addresses_and_remaining_containers_reach_both() -> None:
-    own = {
-        "listeners": [{"port": port, "is_loopback": False} for port in (7331, 7676)], "neighbour_ports": [],
-        "host_ports": [], "gateways": [], "host_gateway": "172.17.0.1", "names": [], "swarm_service": None,
-        "subnets": [],
-    }  # fmt: skip
-    others = [
-        {"name": f"chain-{name}-1", "service": name, "names": [name], "published_ports": []}
-        for name in ("reth", "explorer")
-    ]
+    own = network_facts((7331, 7676), names=["sequencer"])
+    others = [neighbour(name, f"chain-{name}-1") for name in ("reth", "explorer")]
     read = node_facts(
         "--evm.eth-url=http://reth:8545", "--evm.engine-url", "http://reth:8551", "--evnode.rpc.address=0.0.0.0:7331",
-        compose_service="sequencer", compose_files=("docker-compose.yml",), compose_directory="/srv/chain",
+        compose_service="sequencer", **PROJECT,
     )  # fmt: skip
     given = {**read, "client": facts(), "network": {**own, "containers": others}, "dependents": ["explorer"]}
     plan = _adopt.plan(given, TARGET, "adopted")
@@ -276,19 +271,21 @@ def test_the_node_uses_the_new_addresses_and_remaining_containers_reach_both() -
         "172.17.0.1:8545": "127.0.0.1:18545",
         "172.17.0.1:8551": "127.0.0.1:8551",
     }
-    sentence, *lines = plan.compose
-    assert sentence.endswith("add this to /srv/chain/docker-compose.override.yml:")
     needed = {"condition": "service_started", "required": False}
-    assert yaml.safe_load("\n".join(lines)) == {
-        "services": {
-            "sequencer": {"profiles": ["moved"]},
-            "reth": {"profiles": ["moved"]},
-            "explorer": {
-                "depends_on": {"sequencer": needed, "reth": needed},
-                "extra_hosts": ["sequencer:host-gateway", "reth:host-gateway"],
-            },
+    assert (
+        parse_blocks(plan.compose)
+        == parse_blocks(plan.request["compose_undo"])
+        == {
+            "/srv/chain/docker-compose.override.yml": {
+                "sequencer": {"profiles": ["moved"]},
+                "reth": {"profiles": ["moved"]},
+                "explorer": {
+                    "depends_on": {"sequencer": needed, "reth": needed},
+                    "extra_hosts": ["sequencer:host-gateway", "reth:host-gateway"],
+                },
+            }
         }
-    }
+    )
 
 
 def test_once_moved_compose_is_asked_whether_it_would_still_start_them() -> None:
@@ -302,30 +299,30 @@ def test_once_moved_compose_is_asked_whether_it_would_still_start_them() -> None
 
 
 def test_remaining_containers_reach_the_client_of_a_node_in_a_terminal() -> None:
-    other = {"name": "chain-explorer-1", "service": "explorer", "names": ["explorer"], "published_ports": []}
+    other = neighbour("explorer")
     network = {**facts()["network"], "containers": [other]}
     node = in_terminal("--evm.engine-url=http://127.0.0.1:8551", "--evm.eth-url=http://127.0.0.1:18545")
     plan = _adopt.plan({**node, "client": facts(network=network)}, TARGET, "adopted")
     assert plan.request["forwards"] == {"172.17.0.1:8545": "127.0.0.1:18545", "172.17.0.1:8551": "127.0.0.1:8551"}
-    assert "    extra_hosts: [reth:host-gateway]" in plan.compose
+    assert "    extra_hosts: ['reth:host-gateway']" in plan.compose
 
 
 @pytest.mark.parametrize("flag", ["chain", "authrpc.jwtsecret", "override.genesis"])
 @pytest.mark.parametrize("start", ["x", "x://a@b"])
 def test_a_relative_path_is_read_in_the_container(flag: str, start: str) -> None:
-    client = adopt_client.plan_client(facts(f"--{flag}={start}/../../../../root/key"), "ev-node")
+    client = plan_client(facts(f"--{flag}={start}/../../../../root/key"))
     assert client.files["/root/key"] == "/var/lib/ev-node-client/files/key"
     assert ".." not in client.unit_text and not client.variables
 
 
 def test_the_name_of_a_network_is_not_a_file() -> None:
-    assert " --chain=dev" in start_line(adopt_client.plan_client(facts("--chain=dev"), "ev-node"))
+    assert " --chain=dev" in start_line(plan_client(facts("--chain=dev")))
 
 
 @pytest.mark.parametrize("character", ["\n", "\r", "\0", "\x0b", "\x1b"])
 def test_an_argument_with_a_control_character_is_refused(character: str) -> None:
     with pytest.raises(HaError, match="control character"):
-        adopt_client.plan_client(facts(f"--a=b{character}ExecStartPre=+/evil"), "ev-node")
+        plan_client(facts(f"--a=b{character}ExecStartPre=+/evil"))
 
 
 @pytest.mark.parametrize("needs_libraries", [False, True])
@@ -334,11 +331,11 @@ def test_a_client_with_a_template_in_a_path_stays(needs_libraries: bool) -> None
     renamed["origin"]["program"] = "/usr/bin/reth{{ 1 }}"
     for read in (renamed, facts("--chain=/data/{{ 1 }}"), facts("--chain=/a/$HOME")):
         with pytest.raises(adopt_client.ClientStaysError, match="Ansible would expand"):
-            adopt_client.plan_client(read, "ev-node")
+            plan_client(read)
 
 
 def test_a_light_chain_file_keeps_its_prefix() -> None:
-    client = adopt_client.plan_client(facts("--chain", "light:/root/light.json"), "ev-node")
+    client = plan_client(facts("--chain", "light:/root/light.json"))
     assert f" --chain=light:{client.files['/root/light.json']} " in start_line(client)
 
 
@@ -346,4 +343,4 @@ def test_a_colon_in_the_data_directory_mounts_no_other_directory() -> None:
     """BindPaths= would mount /mnt/reth/link, which the container can point at any directory of the host."""
     read = facts(needs_libraries=True, has_own_disk=True, data_on_host="/mnt/reth/link:/data")
     with pytest.raises(adopt_client.ClientStaysError, match="contains a colon"):
-        adopt_client.plan_client(read, "ev-node")
+        plan_client(read)

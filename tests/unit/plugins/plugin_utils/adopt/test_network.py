@@ -6,54 +6,29 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt.network import Network
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._adopt.required_changes import RequiredChanges
+from tests.unit.plugins.plugin_utils.adopt.compose_facts import binding as published
+from tests.unit.plugins.plugin_utils.adopt.compose_facts import neighbour, network_facts, parse_blocks
+
+OVERRIDE = "/srv/chain/docker-compose.override.yml"
 
 
-def published(container: int, host: int, address: str = "0.0.0.0", *, changes: bool = False) -> dict[str, Any]:
-    place = {"host_address": address, "host_port": host, "changes": changes}
-    return {"container_port": container, "protocol": "tcp", **place}
-
-
-def network(*ports: dict[str, Any], **facts: Any) -> Network:
+def network(*ports: dict[str, Any], **changes: Any) -> Network:
     """The network of a Compose project: the node listens on loopback at port 6060, and beside it runs reth."""
-    return Network(
-        {
-            "listeners": [
-                {"port": port, "is_loopback": is_loopback}
-                for port, is_loopback in ((7331, False), (7676, False), (9090, False), (6060, True))
-            ],
-            "neighbour_ports": [],
-            "host_ports": [22, 8546],
-            "gateways": ["172.18.0.1"],
-            "names": ["sequencer", "172.18.0.2"],
-            "swarm_service": None,
-            "host_gateway": "172.17.0.1",
-            "containers": [
-                {
-                    "name": "chain_reth_1",
-                    "service": "reth",
-                    "names": ["reth", "172.18.0.3"],
-                    "published_ports": [published(8551, 18551, "127.0.0.1"), published(30303, 30303, "10.0.0.1")],
-                }
-            ],
-            **facts,
-        },
-        {
-            "name": "chain_sequencer_1",
-            "compose_service": "sequencer",
-            "compose_files": ["/srv/chain/compose.yml"],
-            "published_ports": [
-                published(7331, 17331, "127.0.0.1"),
-                published(7676, 7676),
-                published(6060, 6060),
-                *ports,
-            ],
-        },
-    )
+    reth_ports = [published(8551, 18551, "127.0.0.1"), published(30303, 30303, "10.0.0.1")]
+    facts = network_facts((7331, 7676, 9090), host_ports=[22, 8546], names=["sequencer", "172.18.0.2"])
+    facts["listeners"].append({"port": 6060, "is_loopback": True})
+    facts["containers"] = [neighbour("reth", "chain_reth_1", ports=reth_ports, names=["reth", "172.18.0.3"])]
+    facts.update(changes)
+    own_ports = [published(7331, 17331, "127.0.0.1"), published(7676, 7676), published(6060, 6060), *ports]
+    container = neighbour("sequencer", "chain_sequencer_1", ports=own_ports)["container"]
+    return Network(facts, container, RequiredChanges({container["name"]: facts}))
 
 
 @pytest.mark.parametrize(
@@ -90,7 +65,7 @@ def network(*ports: dict[str, Any], **facts: Any) -> Network:
 def test_an_address_means_the_same_on_the_host(value: str, translated: str) -> None:
     subject = network()
     assert subject.translated(value) == translated
-    assert list(subject.refusals()) == []
+    assert not subject._required
 
 
 @pytest.mark.parametrize(("gateway", "is_lost"), [("172.17.0.1", False), ("", True)])
@@ -111,29 +86,38 @@ def test_one_refusal_names_every_line_that_is_missing_in_the_compose_file() -> N
     subject = network(host_ports=[22, 8546, 9090])
     for value in ("http://reth:8545", "ws://reth:8546", "http://reth:8545", "0.0.0.0:9090"):
         subject.translated(value)
-    (refusal,) = subject.refusals()
-    assert "reth:8545 (not published), reth:8546 (not published), port 9090 (already in use)" in refusal
+    refusal = subject._required.format()
+    assert re.findall(r"(\S+ \(.*\))\.", refusal) == [
+        "reth:8545 (not published)",
+        "reth:8546 (not published)",
+        "host (already in use)",
+    ]
     # 8546 and 9090 are taken on the host.
-    lines = '"127.0.0.1:8545:8545" for reth, "127.0.0.1:8547:8546" for reth, "127.0.0.1:9091:9090" for sequencer'
-    assert f"Add to ports in /srv/chain/compose.yml: {lines}." in refusal
+    assert parse_blocks(refusal)[OVERRIDE] == {
+        "reth": {"ports": ["127.0.0.1:8545:8545", "127.0.0.1:8547:8546"]},
+        "sequencer": {"ports": ["127.0.0.1:9091:9090"]},
+    }
 
 
 def test_a_port_that_changes_at_each_start_is_refused() -> None:
     """As for ports: ["8551"] in a Compose file."""
     subject = network(published(9090, 32769, changes=True))
     subject.translated("0.0.0.0:9090")
-    subject._facts["containers"][0]["published_ports"] = [published(8551, 32768, changes=True)]
+    subject.facts["containers"][0]["container"]["published_ports"] = [published(8551, 32768, changes=True)]
     subject.translated("http://reth:8551")
-    (refusal,) = subject.refusals()
-    reasons = "port 32769 (changes with each start), reth:8551 (published on a different port with each start)"
-    assert reasons in refusal
-    assert '"127.0.0.1:9090:9090" for sequencer, "127.0.0.1:8551:8551" for reth' in refusal
+    refusal = subject._required.format()
+    assert "port 32769 on the host (changes with each start)" in refusal
+    assert "reth:8551 (published on a different port with each start)" in refusal
+    assert parse_blocks(refusal)[OVERRIDE] == {
+        "sequencer": {"ports": ["127.0.0.1:9090:9090"]},
+        "reth": {"ports": ["127.0.0.1:8551:8551"]},
+    }
 
 
 def test_a_privileged_port_is_refused() -> None:
     subject = network(published(9090, 80))
     subject.translated("0.0.0.0:9090")
-    assert "port 80 (privileged)" in next(subject.refusals())
+    assert "port 80 on the host (privileged)" in subject._required.format()
 
 
 @pytest.mark.parametrize(

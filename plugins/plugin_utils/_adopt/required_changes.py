@@ -1,0 +1,70 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Collect what the operator has to change before a move, so that one refusal can print all of it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ...module_utils._node.client_flags import LISTENERS, PEERS_PORT
+from ...module_utils._types.adoption import NetworkFacts
+from ...module_utils._types.strays import Container
+from .compose import ComposeChanges
+
+FIRST_PORT = 1024
+"""Lower ports are privileged."""
+# An execution client may open these later, for example once WebSockets are turned on.
+_CLIENT_PORTS = frozenset(listener.default for listener in (*LISTENERS, PEERS_PORT))
+
+
+class RequiredChanges:
+    """``networks``: those of the containers that may move, by their names."""
+
+    def __init__(self, networks: Mapping[str, NetworkFacts]) -> None:
+        self._used = {port for network in networks.values() for port in network["host_ports"]}
+        self._listening = {(name, each["port"]) for name, network in networks.items() for each in network["listeners"]}
+        self._chosen: dict[tuple[str, int], int] = {}
+        self._bindings: dict[tuple[str, str], Container] = {}
+        self._reasons: list[str] = []
+        self._manual_steps: list[str] = []
+        self.edits = ComposeChanges()
+
+    def __bool__(self) -> bool:
+        return bool(self._reasons)
+
+    def choose_port(self, container: Container, port: int) -> int:
+        """Return a free port of the host for a container's port, and the same one at every call."""
+        key = (container["name"], port)
+        if key not in self._chosen:
+            taken = {*self._used, *self._chosen.values(), *(_CLIENT_PORTS - {port})}
+            taken |= {number for name, number in self._listening if number != port}
+            taken |= {each["host_port"] for each in container["published_ports"]}
+            self._chosen[key] = next(each for each in range(max(port, FIRST_PORT), 1 << 16) if each not in taken)
+        return self._chosen[key]
+
+    def publish(self, container: Container, binding: str) -> None:
+        if (container["name"], binding) not in self._bindings:
+            self._bindings[container["name"], binding] = container
+            self.edits.add_items(container, "ports", [binding])
+
+    def add_reason(self, reason: str) -> None:
+        if reason not in self._reasons:
+            self._reasons.append(reason)
+
+    def add_manual_step(self, step: str) -> None:
+        if step not in self._manual_steps:
+            self._manual_steps.append(step)
+
+    def format(self) -> str:
+        lines = ["The move would break connections, so nothing was changed."]
+        lines += [f"  * {reason}" for reason in self._reasons]
+        lines.append("Make the following changes in this order, and run the playbook again.")
+        if self.edits:
+            lines.append(
+                "Keep the existing entries of ports and extra_hosts, and replace the other keys. Each changed "
+                "container is recreated, so recreating the sequencer causes a short downtime."
+            )
+        if any(binding.count(":") == 1 for _name, binding in self._bindings):
+            lines.append("A P2P port is published on all addresses, as the unit will listen. Docker bypasses ufw.")
+        return "\n".join([*lines, *self.edits.format("Merge this into {}:"), *self._manual_steps])
