@@ -7,6 +7,21 @@
   gather_facts: false
   become: true
   tasks:
+    - name: Check whether the sequencer was adopted
+      evnode.sequencer_ha.decide:
+        about: plan_removal
+      run_once: true
+      any_errors_fatal: true
+      register: provision_removal
+    - name: Uninstall without the sequencer's unit
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.provision
+        tasks_from: uninstall_after_undo.yml
+        rolespec_validate: false
+      when: provision_removal.is_undone
+    - name: "Skip: the adoption is undone"
+      ansible.builtin.meta: end_play
+      when: provision_removal.is_undone
     - name: Acquire the run lock
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml

@@ -19,7 +19,7 @@ from ..plugin_utils._preflight.sequencer_problems import checked_profile
 from ..plugin_utils._run.run import Run
 
 _CONFIGURATION = ("config", "config_error", "material", "material_error")
-_HOST_STATE = ("client_path", "installed", "maintenance", "halt", "write_problem", "member_units")
+_HOST_STATE = ("client_path", "installed", "maintenance", "halt", "write_problem", "member_units", "adoption")
 
 
 class ActionModule(ActionBase):

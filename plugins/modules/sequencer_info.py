@@ -196,6 +196,7 @@ material:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._adopt.record import read_phase
 from ..module_utils._facts.client_path import list_installed
 from ..module_utils._facts.config import may_run_binary, try_read
 from ..module_utils._facts.discovery import interface_addresses, probe, read
@@ -204,7 +205,7 @@ from ..module_utils._member.halt import find_write_problem, read_halt
 from ..module_utils._member.maintenance import read_maintenance
 from ..module_utils._member.mode import list_member_units
 from ..module_utils._system.errors import HaError, python_problem
-from ..module_utils._system.paths import CONFIG_DIR
+from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
 from ..module_utils._system.trusted_path import require_trusted
 
 
@@ -253,6 +254,7 @@ def main() -> None:
             config["maintenance"] = read_maintenance(parameters["unit"])
             config["halt"] = read_halt(parameters["unit"])
             config["write_problem"] = find_write_problem(parameters["unit"])
+            config["adoption"] = read_phase(STATE_DIR, parameters["unit"])
             config["member_units"] = list_member_units(config_dir)
         module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
     except HaError as exc:

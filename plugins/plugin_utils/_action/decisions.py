@@ -38,7 +38,7 @@ from .._operations.resume import check_resume
 from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback, rollback_warnings
 from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
-from .._operations.uninstall import check_uninstall
+from .._operations.uninstall import check_uninstall, plan_removal
 from .._operations.upgrade import plan_upgrade
 from .._plan.approval import check_start, plan_run
 from .._preflight.preflight import preflight
@@ -112,6 +112,7 @@ _DECLARED = (
     Decision(describe_chain, [Result.DISCOVERY_SELF]),
     Decision(evaluate_inspection, [Result.PLAN_MEMBER], uses=[*_CLIENT_PATH, Result.CLIENTS_INSPECTED]),
     Decision(measure_drill, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_CURRENT, Result.DRILL_AFTER]),
+    Decision(plan_removal, [Result.DISCOVERY_CHAIN]),
     Decision(plan_repair_before_rollback, _IN_SYNC),
     Decision(
         plan_revert,
@@ -185,7 +186,7 @@ _DECLARED = (
     Decision(
         summarize_run,
         [Result.VERIFICATION_HEALTH],
-        uses=[*_DESIRED_CONFIG, *_CLIENT_PATH, Result.PREFLIGHT_RESULT],
+        uses=[*_DESIRED_CONFIG, *_CLIENT_PATH, Result.PREFLIGHT_RESULT, Result.ADOPT_CONNECTED],
         config_from=Result.VERIFICATION_HEALTH,
     ),
     Decision(verify_cluster, [Result.VERIFICATION_STATUS], uses=[Result.RESTART_SCOPE]),

@@ -7,16 +7,19 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._adopt.record import RETURNED
 from ...module_utils._member.client_proxy import HEALTH_PATH
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.paths import STATE_DIR
 from ...module_utils._types.mode import Mode
+from ...module_utils._types.profile import Profile
 from .._clients.hosts import is_installed
 from .._config.desired import carried_overrides
 from .._findings.typed_command import typed_command
 from .._preflight.sequencer_problems import (
     UNIT_CHANGED,
     UNIT_INACTIVE,
+    UNIT_MISSING,
     UNIT_NOT_LOADED,
     YAML_MISSING,
     YAML_UNREADABLE,
@@ -34,6 +37,54 @@ class Uninstall(t.TypedDict):
 
     notice: t.Sequence[str]
     kept: t.Sequence[str]
+
+
+class Removal(t.TypedDict):
+    """``is_undone``: whether the sequencer is back in its container or terminal. ``lines`` are printed at the end."""
+
+    is_undone: bool
+    lines: t.Sequence[str]
+
+
+def plan_removal(run: Run) -> Removal:
+    """Raise HaError, with the commands in their order, if an adoption is in the way."""
+    phase = (run.results.discovered.get(run.sequencer) or {}).get("adoption")
+    profile, uninstalls = run.find_sequencer_profile(), run.settings.get("evnode_uninstall")
+    undo = typed_command("adopt", evnode_adopt_undo="true")
+    commands = [typed_command("remove"), undo, typed_command("remove", evnode_uninstall="true")]
+    if phase == RETURNED and profile and _has_no_unit(profile):
+        if left := [
+            name for name, each in run.profiles.items() if name != run.sequencer and each["mode"] != Mode.ABSENT
+        ]:
+            raise HaError(
+                f"Nothing was changed, because {', '.join(left)} can only be removed while the sequencer runs in its "
+                "unit: that is how the copies of its keys are identified. Run these commands. Each move causes a short "
+                f"downtime.{_format_commands([typed_command('adopt'), *commands[: 3 if uninstalls else 2]])}"
+            )
+        return {"is_undone": True, "lines": _list_kept_after_undo(run) if uninstalls else ["No joiner has a unit."]}
+    if phase in (None, RETURNED) or run.chain["state"] != "single":
+        return {"is_undone": False, "lines": []}
+    if uninstalls:
+        raise HaError(
+            f"Cannot uninstall, so nothing was changed: the adopt playbook has written the sequencer's unit on "
+            f"{run.sequencer}, so you have no unit of your own. To run the sequencer as before and uninstall, run "
+            f"these commands.{_format_commands(commands)}"
+        )
+    return {"is_undone": False, "lines": [f"To run the sequencer as before its adoption, run {undo}"]}
+
+
+def _has_no_unit(profile: Profile) -> bool:
+    return any(finding.id == UNIT_MISSING.id for finding in findings_of(profile))
+
+
+def _format_commands(commands: t.Sequence[str]) -> str:
+    return "".join(f"\n  {number}. {command}" for number, command in enumerate(commands, 1))
+
+
+def _list_kept_after_undo(run: Run) -> list[str]:
+    unit = run.sequencer_profile["unit"]
+    adopted = f"  the binaries in /usr/local/lib/{unit}*, the files in /var/lib/{unit}*, and their accounts"
+    return [*_list_kept(run), adopted]
 
 
 def check_uninstall(run: Run) -> Uninstall:

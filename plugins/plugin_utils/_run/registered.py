@@ -13,6 +13,7 @@ import enum
 class Result(enum.Enum):
     """A missing variable reads as a task that has not run, so a unit test checks that a task registers each one."""
 
+    ADOPT_CONNECTED = "adopt_connected"
     BACKUP_INSPECTED = "backup_inspected"
     CLIENTS_INSPECTED = "clients_inspected"
     CLIENTS_PROBED = "clients_probed"

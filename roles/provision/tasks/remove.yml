@@ -95,3 +95,9 @@
     msg: "{{ provision_uninstall.kept }}"
   run_once: true
   when: evnode_uninstall | bool and not ansible_check_mode
+
+- name: Print the command that undoes the adoption
+  ansible.builtin.debug:
+    msg: "{{ provision_removal.lines }}"
+  run_once: true
+  when: (provision_removal | default({})).lines | default([]) | length > 0 and not ansible_check_mode

@@ -48,3 +48,29 @@ def test_overrides_that_only_a_cluster_has_do_not_matter():
 def test_the_routes_that_disappear_are_announced():
     notice = " ".join(check(installed={"watch_port": 9310, "client_proxy": True, "self_repair": True})["notice"])
     assert all(text in notice for text in ("/leader", "9310", "/evnode-proxy-health", "9311"))
+
+
+def removal(phase, *, uninstalls, joiner="absent"):
+    undone = {"mode": "absent", "problems": [{"id": "unit_missing", "found": "no unit", "remedy": ""}]}
+    sequencer = {**OWN, **(undone if phase == "returned" else {})}
+    hosts = discovered_hosts(node_1=sequencer, node_2={"mode": joiner}, node_3={"mode": "absent"})
+    chain = chain_of(hosts)
+    hosts["node-1"]["discovery_self"]["adoption"] = phase
+    settings = {name: {**host, "evnode_uninstall": uninstalls} for name, host in hosts.items()}
+    return run_decision("plan_removal", settings, **chain)
+
+
+def list_commands(message):
+    return [line.partition("--tags ")[2] for line in message.splitlines()[1:]]
+
+
+def test_an_adopted_chain_gets_the_commands_in_their_order():
+    commands = ["remove", "adopt -e evnode_adopt_undo=true", "remove -e evnode_uninstall=true"]
+    assert list_commands(removal("adopted", uninstalls=True)["msg"]) == commands
+    assert removal("adopted", uninstalls=False)["lines"][0].endswith(commands[1])
+    assert list_commands(removal("returned", uninstalls=True, joiner="follower")["msg"]) == ["adopt", *commands]
+
+
+@pytest.mark.parametrize(("phase", "is_undone"), [(None, False), ("returned", True)])
+def test_only_an_undone_chain_is_uninstalled_without_its_unit(phase, is_undone):
+    assert removal(phase, uninstalls=True)["is_undone"] is is_undone
