@@ -11,6 +11,7 @@ import os
 import typing as t
 from urllib.parse import urlsplit
 
+from .._adopt import record
 from .._member import listeners, proxy_key
 from .._member.client_peers import Peers, read_peers
 from .._member.client_proxy import (
@@ -26,6 +27,7 @@ from .._member.proxy_probe import ProxyError, has_open_cli, probe_client_ports, 
 from .._node.client_flags import LISTENERS
 from .._node.http_client import HttpError, request
 from .._system.host_port import join_address
+from .._system.paths import STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, LISTEN, listening_sockets_of, tcp_sockets
@@ -131,6 +133,9 @@ def _list_loopback_ports(unit: str, execution_url: str | None, run: Runner) -> l
         url = urlsplit(execution_url if "//" in execution_url else f"//{execution_url}")
         ports = {url.port, LISTENERS[1].default}
         sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port in ports]
+        # A forward serves only the containers of this host.
+        adoption = record.load(record.record_directory(STATE_DIR, unit))
+        sockets = [sock for sock in sockets if not adoption or f"{sock.ip}:{sock.port}" not in adoption.forwards]
     else:
         pid = read_main_pid(f"{unit}.service", run=run)
         sockets = listening_sockets_of(node_process(pid) or pid) if pid else []

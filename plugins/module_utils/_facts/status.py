@@ -48,6 +48,7 @@ from . import discovery, node_error, protections, strays, unrecoverable
 from .client_path import read_client_path
 from .da import read_da_status
 from .discovery import start_arguments
+from .p2p_peers import read_p2p_peers
 from .raft_reference import read_peers, wait_for_reference
 from .reach import list_all_ports, read_reach
 from .service_versions import read_service_versions
@@ -120,6 +121,8 @@ def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
         nodes = [node for node in strays.find(str(query.unit), run=run) if node["origin"]]
         pid = nodes[0]["pid"] if nodes else 0
         published = strays.published_addresses(nodes[0]) if nodes else []
+        if nodes and strays.has_own_network(nodes[0]):
+            pid = 0  # on the host, the numbers of its ports may belong to a full node
     loopback: list[str] = []
     external: list[str] = []
     wildcard: list[str] = []
@@ -231,6 +234,11 @@ def collect(
         reading.read("raft_index", lambda: query_member(raft_address).last_index)
     if query.health and is_full:
         reading.read("clients", lambda: read_client_path(unit, _find_execution_url(query, runner), runner))
+        if status["height"] is not None and status["mode"] != ABSENT:
+            reading.read(
+                "p2p_peers",
+                lambda: read_p2p_peers(unit, status["p2p_address"], _find_execution_url(query, runner), runner),
+            )
     if (query.health or query.reach) and is_full:
         is_member = status["mode"] == Mode.RAFT
         if is_member and raft_address:

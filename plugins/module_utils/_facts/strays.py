@@ -106,6 +106,11 @@ def published_addresses(node: Mapping[str, t.Any]) -> list[str]:
     ]
 
 
+def has_own_network(node: Mapping[str, t.Any]) -> bool:
+    """Return whether a node's container is known not to use the host's network."""
+    return (node["origin"]["container"] or {}).get("network_mode", "") not in ("", "host")
+
+
 def _read_unit(service: str, run: Runner) -> _Unit:
     try:
         properties = show(service, ["Id", "MainPID", "ExecStart", "User", "Group", "SupplementaryGroups"], run=run)

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .clients import ClientPathStatus
+from .clients import ClientPathStatus, P2pPeers
 from .da import DaStatus
 from .profile import Namespaces, Profile
 from .reach import Reach
@@ -173,6 +173,7 @@ class Status(_StatusRequired, total=False):
 
     profile: Profile | None
     clients: ClientPathStatus
+    p2p_peers: P2pPeers
     reach: Reach
     member_address: str
     listening_ports: t.Sequence[int]

@@ -168,12 +168,18 @@ def _describe_execution_routes(run: Run, proxy: ProxyPlan) -> Iterator[str]:
         yield "Filters and WebSockets end at each leader change. To keep them, set evnode_proxy_local_filters: true."
     elif not is_peered:
         yield "Filters and WebSockets end at each leader change, because the execution clients are not peers."
-    if proxy.bypassed:
-        setting = format_port_setting({*proxy.bypassed, *(proxy.spec["ports"] if proxy.spec else ())})
+    ports = ", ".join(map(str, proxy.bypassed))
+    setting = format_port_setting({*proxy.bypassed, *(proxy.spec["ports"] if proxy.spec else ())})
+    if proxy.bypassed and proxy.spec:
         yield (
-            f"TCP port {', '.join(map(str, proxy.bypassed))} listens on loopback only, so no proxy protects its "
-            f"clients from a member that is cut off or behind. For that, set {setting}."
+            f"TCP port {ports} listens on loopback only, so no proxy protects its clients from a member that is cut "
+            f"off or behind. For that, set {setting}."
         )
-    if is_peered and (proxy.spec or proxy.bypassed):
+    elif proxy.bypassed:
+        yield (
+            f"No proxy is installed, and no member serves clients on other hosts: TCP port {ports} listens on "
+            f"loopback only. For a proxy behind your own front end, such as nginx, set {setting}."
+        )
+    if is_peered and proxy.spec:
         port = read_hosts(run)[run.sequencer]["proxy"]["relay"]["port"]
         yield f"Point nginx and other programs on a member at 127.0.0.1:{port}, or they bypass the proxy."

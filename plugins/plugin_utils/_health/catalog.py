@@ -149,6 +149,15 @@ NOT_INSTALLED = _declare("not-installed", DEGRADED, playbook="repair")
 """The client proxy, self-repair or the watch port is wanted but absent, and `repair` could install it"""
 CLIENTS_NOT_ROUTED = _declare("clients-not-routed", NOTICE)
 """A migration has ended without a proxy or peering, or the wanted proxy has no port that it may intercept"""
+NO_CLIENT_ADDRESS = _declare("no-client-address", NOTICE)
+"""Only in a plan and a migration: the execution clients listen on loopback, so
+[clients cannot connect to a member](../migrate/clients.md#tls-in-front-of-every-member)"""
+FULL_NODE_ONE_PEER = _declare("full-node-one-peer", NOTICE)
+FULL_NODE_PEERS_UNREAD = _declare("full-node-peers-unread", NOTICE)
+"""A [full node outside the cluster](../migrate/full-nodes.md) has only one member as its peer, or that could not be
+checked"""
+PEER_MISSING = _declare("peer-missing", DEGRADED)
+"""Only in `adopt` and its undo: a P2P peer [has not reconnected](../migrate/docker.md#other-containers)"""
 DA_NOT_PUBLISHING = _declare("da-not-publishing", DEGRADED)
 DA_UNREAD = _declare("da-unread", DEGRADED)
 """[Nothing is published](../operate/data-availability.md#nothing-is-published) to the DA layer, or that is unknown"""

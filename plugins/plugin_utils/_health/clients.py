@@ -16,9 +16,10 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._clients.hosts import MANUAL
 from .._clients.path import FOLLOW_THE_LEADER
-from .._clients.proxy import format_port_setting
+from .._clients.proxy import format_port_setting, plan_proxy
 from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
+from .._run.addresses import host_and_port
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports
 from . import catalog
@@ -69,6 +70,40 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
                 f"For the reason, run {typed_command(command)}"
             )
         yield catalog.CLIENTS_NOT_ROUTED(ALL, FOLLOW_THE_LEADER, remedy, command=command)
+
+
+def shows_migration(run: Run) -> bool:
+    """Return whether this run plans or performs the migration of a single sequencer."""
+    chain = run.find_chain()
+    is_selected = run.tags.selects_all or run.tags.selected & {"plan", "cutover"}
+    return bool(chain and chain["state"] == "single" and is_selected)
+
+
+def address_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+    """Report a chain whose members will have no port for clients."""
+    profile, status = run.find_sequencer_profile(), statuses.get(run.sequencer)
+    if not shows_migration(run) or not profile or not profile["execution"] or not status or not status.get("clients"):
+        return
+    ports, proxy = status["clients"]["loopback_ports"], plan_proxy(run)
+    url = host_and_port(profile["execution"]["eth_url"] or "")
+    if not url or url[1] not in ports or proxy.findings:
+        return  # those findings have the same remedy
+    message = (
+        "No member serves clients on other hosts, because the execution client listens on loopback only "
+        f"(TCP port {', '.join(map(str, ports))})."
+    )
+    steps = [f"install nginx on every member ({MANUAL}#tls-in-front-of-every-member)"]
+    if not proxy.spec:
+        settings = f"'{format_port_setting(ports)}'"
+        if not run.settings.get("evnode_client_proxy"):
+            settings += " and 'evnode_client_proxy: true'"
+        steps.append(f"add {settings} to the inventory")
+    remedy = f"Serve them from full nodes on two hosts (docs/migrate/full-nodes.md). Or {', and '.join(steps)}."
+    command = None
+    if not proxy.spec and status["mode"] == Mode.RAFT:
+        command = "clients"
+        remedy += f" Then run {typed_command(command)}"
+    yield catalog.NO_CLIENT_ADDRESS(ALL, message, remedy, command=command)
 
 
 def _check_proxies(

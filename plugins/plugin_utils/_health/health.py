@@ -26,9 +26,10 @@ from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import block_age_s, height_of, profiles_of, settings_of
 from . import catalog
 from . import table as status_table
-from .clients import client_reasons
+from .clients import address_reasons, client_reasons
 from .config import config_reasons
 from .da import health_reasons
+from .full_nodes import full_node_reasons, missing_peer_reasons
 from .halt import find_halt
 from .installed import installed_reasons
 from .member import member_problem, other_hosts
@@ -139,6 +140,9 @@ SOURCES: tuple[Source, ...] = (
     health_reasons,
     config_reasons,
     client_reasons,
+    address_reasons,
+    full_node_reasons,
+    missing_peer_reasons,
     answer_reasons,
     port_reasons,
     installed_reasons,

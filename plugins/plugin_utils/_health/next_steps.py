@@ -18,7 +18,13 @@ from .clients import peers_of
 from .da_access import DA_UNCHECKED
 from .health import Health, Reason
 
-LISTED_NOTICES = (catalog.CLIENTS_NOT_ROUTED.id, catalog.BACKUP_JOBS.id, catalog.RESTART_PENDING.id)
+LISTED_NOTICES = (
+    catalog.NO_CLIENT_ADDRESS.id,
+    catalog.CLIENTS_NOT_ROUTED.id,
+    catalog.FULL_NODE_ONE_PEER.id,
+    catalog.BACKUP_JOBS.id,
+    catalog.RESTART_PENDING.id,
+)
 """These reasons become steps, and are not printed a second time."""
 _SHARED_ADDRESS = (
     "Give clients an address that leads to all members. "
@@ -35,13 +41,17 @@ def list_next_steps(run: Run, state: Health, statuses: Mapping[str, Status], mon
     if not chain or chain["state"] != "single" or cutover.get("verdict") != "healthy" or state["state"] == DOWN:
         return []
     peers = "p2p.peers and the execution clients' peers" if peers_of(statuses) else "p2p.peers"
+    no_address = _describe_notice(state["reasons"], catalog.NO_CLIENT_ADDRESS.id)
+    lone_peers = _describe_notice(state["reasons"], catalog.FULL_NODE_ONE_PEER.id)
+    other_peers = f"On your other full nodes, add all members to {peers}. For the values, run {typed_command('status')}"
     steps = [
-        _describe_notice(state["reasons"], catalog.CLIENTS_NOT_ROUTED.id) or _SHARED_ADDRESS,
+        no_address or _describe_notice(state["reasons"], catalog.CLIENTS_NOT_ROUTED.id) or _SHARED_ADDRESS,
+        lone_peers,
         _describe_notice(state["reasons"], catalog.BACKUP_JOBS.id),
         f"Protect {', '.join(run.joiners)} as you protect {run.sequencer}, because they can now sign blocks.",
         _describe_monitoring(monitoring),
         _describe_unchecked_da(run),
-        f"On your other full nodes, add all members to {peers}. For the values, run {typed_command('status')}",
+        None if lone_peers else other_peers,
         _describe_notice(state["reasons"], catalog.RESTART_PENDING.id),
     ]
     return list(filter(None, steps))

@@ -226,6 +226,7 @@ def test_status_survives_malformed_responses(recorded_node, path):
 def test_unit(recorded_node, commands):
     commands.answer(["systemctl", "show"], "ActiveState=active\n")
     commands.answer(["busctl"], systemd_reply(["busctl"], {}).stdout)
+    commands.answer(["docker"], rc=1)  # a lab on this machine may run a node in a container
     asked = _status.StatusQuery(recorded_node("raft").address, unit="chain")
     status = _status.collect(asked, run=commands)
     assert status["unit_active"] is True
@@ -435,3 +436,16 @@ def test_an_indexing_geth_that_has_never_had_a_peer_does_not_sync(monkeypatch):
     progress = {"currentBlock": "0x81", "highestBlock": "0x0", "txIndexRemainingBlocks": "0x1"}
     monkeypatch.setattr(ExecutionClient, "_call", lambda *_arguments: progress)
     assert ExecutionClient("http://127.0.0.1:1").syncing() is False
+
+
+@pytest.mark.parametrize(("network_mode", "is_found"), [("host", True), ("evstack_shared", False)])
+def test_a_full_node_on_the_host_is_not_taken_for_the_sequencers_container(
+    recorded_node, commands, monkeypatch, network_mode, is_found
+):
+    """It publishes the port on which the sequencer listens inside its container."""
+    node = recorded_node("raft")
+    commands.answer(["systemctl", "show"], "MainPID=0\n")
+    sequencer = {"pid": os.getpid(), "origin": {"container": {"network_mode": network_mode}}}
+    monkeypatch.setattr(_status.strays, "find", lambda *_arguments, **_options: [sequencer])
+    found = _status.find_addresses(_status.StatusQuery(unit="chain"), run=commands)
+    assert found.rpc_address == (node.address if is_found else "")

@@ -124,6 +124,7 @@ def test_peered_clients_get_a_proxy_for_a_loopback_port_only_if_it_is_named():
     unnamed, named = with_peers(LOCAL), with_peers(LOCAL, evnode_proxy_ports=[8545])
     assert plan_proxy(unnamed).spec is None and results(unnamed) == results(named) == []
     assert "set evnode_proxy_ports: [8545]" in describe_routing(unnamed, ())
+    assert "no member serves clients" in describe_routing(unnamed, ()) and "9311" not in describe_routing(unnamed, ())
     assert plan_proxy(named).relayed == [8545] and "at 127.0.0.1:9311" in describe_routing(named, ())
 
 
