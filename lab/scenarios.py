@@ -33,7 +33,7 @@ from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
 # These need the client that `make geth` builds.
-_EVM = ("adopt", "evm", "large_data")
+_EVM = ("adopt", "evm", "large_data", "toolbox")
 _GETH_LOCK = threading.Lock()
 _GETH_TIMEOUT_S = 3600
 # What CI runs. The others have to be named, or need --extended.
@@ -45,9 +45,9 @@ _VARIABLES = (
 )  # fmt: skip
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
-    "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy", "released", "evm", "migrate",
-    "settings", "setups", "copy", "servers", "power", "gates", "history", "default", "alternative", "account",
-    "refusals",
+    "toolbox", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy", "released", "evm",
+    "migrate", "settings", "setups", "copy", "servers", "power", "gates", "history", "default", "alternative",
+    "account", "refusals",
 )  # fmt: skip
 
 

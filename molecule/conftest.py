@@ -8,6 +8,7 @@ A scenario's module may set `LAYOUT` (the name of a lab layout), `HOSTS` (the nu
 real power losses), `EXECUTION` (an execution client), `NODE_SETTINGS` (the sequencer's evnode.yaml), `SETTINGS`
 (inventory variables for the members' group) and `ANSIBLE` (another virtual environment whose ansible-core is used).
 With `BYTECODE = False`, the hosts compile Ansible's modules at every call, as they do in production.
+With `CHAIN = False`, the lab has only its hosts and its DA node.
 """
 
 from __future__ import annotations
@@ -49,7 +50,11 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     with fleet.exclusive(settings):
         # Not restored from a snapshot: the DA node would remember blocks that the chain is about to produce again.
         fleet.down(settings)
-        chain.up(settings, getattr(request.module, "NODE_SETTINGS", None))
+        if getattr(request.module, "CHAIN", True):
+            chain.up(settings, getattr(request.module, "NODE_SETTINGS", None))
+        else:
+            fleet.up(settings)
+            chain.start_da(settings)
     yield settings
     network.set_cuts(settings, set())
 

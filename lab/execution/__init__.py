@@ -130,8 +130,8 @@ def head(host: Host) -> tuple[int, str]:
 
 def up(lab: Settings) -> str:
     """Install and start the clients, and return the hash of their genesis."""
-    client = _require_binary(lab)
-    if IS_RETH and (libraries := os.environ.get("RETH_LIBRARIES")):
+    client = require_binary(lab)
+    if libraries := reth.find_libraries():
         for host in filter(machine.is_on, lab.hosts):
             run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
             machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
@@ -148,7 +148,7 @@ def up(lab: Settings) -> str:
     return found[lab.hosts[0].name]
 
 
-def _require_binary(lab: Settings) -> Path:
+def require_binary(lab: Settings) -> Path:
     client = find_binary(lab.checkout)
     if client is None:
         remedy = "set RETH_BINARY to an executable file" if IS_RETH else "run `make geth`"
@@ -183,7 +183,7 @@ def _install(host: Host, client: Path, secret: str) -> None:
 
 def install_with_peers(lab: Settings, host: Host, enodes: list[str]) -> None:
     """Install the client of a full node, with the members' clients as its static peers."""
-    _install(host, _require_binary(lab), (lab.state / "jwt.hex").read_text(encoding="utf-8"))
+    _install(host, require_binary(lab), (lab.state / "jwt.hex").read_text(encoding="utf-8"))
     machine.execute(host, ["tee", "/etc/peers.toml"], stdin=f"[Node.P2P]\nStaticNodes = {json.dumps(enodes)}\n")
     peers = " ".join(f"--trusted-peers {enode}" for enode in enodes) if IS_RETH else "--config /etc/peers.toml"
     unit = _UNIT_FILE.replace("--datadir", f"{peers} --datadir")

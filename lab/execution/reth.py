@@ -25,6 +25,10 @@ def find_binary() -> Path | None:
     return Path(configured).resolve() if configured else None
 
 
+def find_libraries() -> str | None:
+    return os.environ.get("RETH_LIBRARIES") if find_binary() else None
+
+
 @functools.cache
 def is_ev_reth(binary: Path) -> bool:
     """Return whether the client has the extensions that ev-node needs. Plain reth gets them from `proxy.py`."""

@@ -21,12 +21,15 @@ import socketserver
 import subprocess
 import sys
 import threading
+import time
 from http.server import ThreadingHTTPServer
 from typing import Any
 
 _GETH = "/usr/bin/geth"
 _ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
 """Internal ports of geth, which only this wrapper connects to."""
+_START_TIMEOUT_S = 300
+_accepts_transactions = threading.Event()
 
 
 def flags(arguments: list[str]) -> dict[str, str]:
@@ -49,6 +52,8 @@ def listen(address: str, port: int) -> socket.socket:
 
 class _P2pRelay(socketserver.BaseRequestHandler):
     def handle(self) -> None:
+        if not _accepts_transactions.wait(5):
+            return
         with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", _P2P_PORT), 30) as geth:
             other = {self.request: geth, geth: self.request}
             while (ready := select.select(list(other), [], [], 60)[0]) and (data := ready[0].recv(1 << 16)):
@@ -62,11 +67,65 @@ def serve_p2p(port: int) -> None:
     threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
-def serve(options: dict[str, str]) -> None:
-    """Serve the JSON-RPC and the Engine API in threads."""
+def admit_peers_after_a_block(eth: Any) -> None:
+    """Imitate --debug.startup-sync-state-idle. Until its first block, geth would drop the pool that a peer offers."""
+    first = eth.call("eth_blockNumber")
+    with contextlib.suppress(OSError):  # geth has exited
+        while eth.call("eth_blockNumber") == first:
+            time.sleep(0.2)
+        _accepts_transactions.set()
+
+
+def restore_pool(eth: Any, path: str) -> None:
+    """Wait for geth, and give it the saved pool. reth does that before it serves requests, and geth only later."""
+    deadline = time.monotonic() + _START_TIMEOUT_S
+    while True:
+        try:
+            eth.call("eth_chainId")
+            break
+        except OSError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.05)
+    with contextlib.suppress(FileNotFoundError), open(path, encoding="ascii") as file:
+        eth.call_each("eth_sendRawTransaction", [[raw] for raw in file.read().split()])
+        os.remove(path)
+
+
+def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
+    """Serve the JSON-RPC and the Engine API in threads, and save the pool at SIGTERM."""
     proxy = importlib.import_module("proxy")  # only importable inside the image
     eth, engine = proxy.Geth(_ETH_PORT), proxy.Geth(_ENGINE_PORT)
     api = proxy.Translator(eth, engine)
+    translate, pool = api.handle, f"{options['datadir']}/pool"
+    restore_pool(eth, pool)
+    if "debug.startup-sync-state-idle" in options:
+        threading.Thread(target=admit_peers_after_a_block, args=(eth,), daemon=True).start()
+    else:
+        _accepts_transactions.set()
+    # Held for good at SIGTERM, so that no transaction is accepted after the pool is saved.
+    intake = threading.Lock()
+
+    def stop(*_signal: object) -> None:
+        try:
+            if intake.acquire(timeout=5):
+                with open(pool, "w", encoding="ascii") as file:
+                    file.write("\n".join(translate("txpoolExt_getTxs", [], {})))
+        finally:
+            geth.terminate()
+
+    signal.signal(signal.SIGTERM, stop)
+
+    def handle(method: str, params: list[Any], headers: dict[str, str]) -> Any:
+        if method == "eth_sendRawTransaction":
+            with intake:
+                return eth.call(method, *params)
+        if method != "admin_nodeInfo":
+            return translate(method, params, headers)
+        info = eth.call(method)
+        return {**info, "enode": f"{info['enode'].partition('@')[0]}@127.0.0.1:{options.get('port', '30303')}"}
+
+    api.handle = handle
     for name, port, backend in (("http", "8545", eth), ("authrpc", "8551", engine)):
         address = options.get(f"{name}.addr", "127.0.0.1"), int(options.get(f"{name}.port", port))
         server = ThreadingHTTPServer(address, proxy.handler(api, backend))
@@ -90,18 +149,17 @@ def run(options: dict[str, str]) -> int:
     command = [
         *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--nat=none"),
         f"--nodekey={key}",
-        *("--ipcdisable", "--syncmode=full", "--gcmode=archive"),
-        *("--http", f"--http.port={_ETH_PORT}", "--http.api=eth,net,txpool,debug,testing"),
+        *("--ipcdisable", "--syncmode=full", "--gcmode=archive", "--txpool.nolocals"),
+        *("--http", f"--http.port={_ETH_PORT}", "--http.api=admin,eth,net,txpool,debug,testing"),
         *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),
     ]
     with open(f"{data}/lock", "w", encoding="ascii") as _lock, subprocess.Popen(command) as geth:
         signal.signal(signal.SIGTERM, lambda *_signal: geth.terminate())
-        serve(options)
+        serve(options, geth)
         metrics, _colon, metrics_port = options.get("metrics", "127.0.0.1:9001").rpartition(":")
-        open_ports: list[Any] = [
-            listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))),
-            listen(metrics, int(metrics_port)),
-        ]
+        open_ports = [listen(metrics, int(metrics_port))]
+        if "ws" in options:
+            open_ports.append(listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))))
         serve_p2p(int(options.get("port", "30303")))
         code = geth.wait()
         del open_ports

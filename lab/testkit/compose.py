@@ -10,7 +10,7 @@ import os
 from pathlib import Path
 
 from lab import chain, execution, machine
-from lab.settings import Settings
+from lab.settings import Host, Settings
 from lab.shell import run
 from lab.testkit.container import HOME_IN_VOLUME, into_engine
 
@@ -26,7 +26,7 @@ import _ "unsafe"
 """
 
 # Python and its standard library, for the proxy between node and client, and for the ev-reth stand-in.
-_IMAGE = r"""
+PYTHON_IMAGE = r"""
 library=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
 mkdir --parents "/root/image$library" /root/image/root
 cp "$(readlink --canonicalize /usr/bin/python3)" /root/image/usr/bin/ev-reth
@@ -143,7 +143,7 @@ def into_compose_with_reth(lab: Settings) -> None:
     machine.install_binary(lab.hosts[0], _build_dynamic_node(lab), "/root/evnode")
     # Real genesis files are larger than the 4 MiB that a secret file may have.
     machine.execute(lab.hosts[0], ["sh", "-c", f"printf '%5000000s' '' >> {execution.HOME}/genesis.json"])
-    _into_project(lab, _RETH, (execution.ETH_PORT, execution.ENGINE_PORT), _IMAGE + _NODE)
+    _into_project(lab, _RETH, (execution.ETH_PORT, execution.ENGINE_PORT), PYTHON_IMAGE + _NODE)
 
 
 def _build_dynamic_node(lab: Settings) -> Path:
@@ -170,12 +170,17 @@ def _build_dynamic_node(lab: Settings) -> Path:
     return binary
 
 
-def _into_project(lab: Settings, client: str, ports: tuple[int, int], image: str = _IMAGE) -> None:
-    """Start the project, with the node using the client at these ports. The lab needs an execution client."""
-    host = lab.hosts[0]
+def copy_scripts(host: Host) -> None:
+    """Copy the files that ``PYTHON_IMAGE`` needs."""
     for name in ("proxy.py", "reth_standin.py"):
         text = Path(execution.__file__).with_name(name).read_text(encoding="utf-8")
         machine.execute(host, ["tee", f"/root/{name}"], stdin=text)
+
+
+def _into_project(lab: Settings, client: str, ports: tuple[int, int], image: str = PYTHON_IMAGE) -> None:
+    """Start the project, with the node using the client at these ports. The lab needs an execution client."""
+    host = lab.hosts[0]
+    copy_scripts(host)
     if execution.needs_proxy():
         for member in lab.hosts:  # new members get the proxy together with the client
             machine.execute(member, ["systemctl", "disable", "--quiet", "--now", "evm-proxy"])

@@ -1,0 +1,185 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Run a chain as ev-toolbox does: a DA node, a sequencer, a full node and a faucet, as Compose projects on one network.
+
+The projects in `stacks/` have its names, ports and start-up behaviour. The full node is the chain's public RPC.
+"""
+
+from __future__ import annotations
+
+import json
+import shutil
+from pathlib import Path
+
+from lab import chain, execution, machine
+from lab.execution import reth
+from lab.rpc import Node, RpcError
+from lab.settings import Host, Settings
+from lab.shell import run, wait_for
+from lab.testkit import compose, container
+from lab.testkit.toolbox.wallet import ACCOUNTS, call
+
+PACKAGES = f"docker-compose {container.DOCKER_PACKAGES} haproxy jq nginx-light socat"
+STACKS = "/srv/stacks"
+PROJECTS = ("da-local", "single-sequencer", "fullnode", "eth-faucet")
+MEMBER_ETH_PORT, MEMBER_RPC_PORT = 8547, 7332
+"""Where adopt puts the sequencer's ports, because the full node publishes their numbers."""
+TIMEOUT_S = 600
+
+_DIRECTORY = Path(__file__).parent
+_NEEDS_ADAPTER = execution.IS_RETH and execution.needs_proxy()
+_RETH_FLAGS = (
+    f"{reth.BUILD_FLAG} --engine.persistence-threshold=0 --engine.memory-block-buffer-target=0 --disable-discovery "
+    "--http.api=admin,eth,net,web3,txpool,testing --txpool.max-account-slots=2048 "
+    # No search for a public address, and caches that let several clients share one machine.
+    "--nat=none --engine.cross-block-cache-size=64 --log.file.filter=info"
+)
+_IMAGES = r"""
+set -eu
+cd /root/image
+import() {
+    LD_LIBRARY_PATH=lib ldd usr/bin/* 2>/dev/null | grep --only-matching --perl-regexp '=> \K/(?!root)\S+' |
+        sort --unique | xargs --no-run-if-empty cp --dereference --target-directory=lib
+    tar --create . | docker import --change 'ENV PATH=/usr/bin:/bin' --change 'WORKDIR /root' - "$1:1"
+}
+mkdir --parents bin etc lib lib64 root tmp usr/bin
+cp /usr/bin/dash bin/sh
+cp --dereference /lib64/ld-linux-*.so.* lib64/
+for tool in cp curl jq od sed sleep socat tr; do cp --dereference "/usr/bin/$tool" usr/bin/; done
+import tools
+mv /root/evm usr/bin/
+import evm
+rm usr/bin/evm
+@client@
+import ev-reth
+rm --recursive /root/image
+docker network create evstack_shared
+"""
+_REAL_CLIENT = "mv /root/client usr/bin/ev-reth; [ ! -d /root/libraries ] || mv /root/libraries/* lib/"
+# The collection looks for the flag's name in the binary.
+_STANDIN_CLIENT = (
+    f"{compose.PYTHON_IMAGE}mv /root/client usr/bin/geth; echo debug.startup-sync-state-idle >>usr/bin/ev-reth"
+)
+_ADAPTER = f"""
+mkdir --parents /usr/local/lib/adapter
+cp /root/proxy.py /root/adapter.py /usr/local/lib/adapter/
+cat > /etc/systemd/system/lab-adapter.service <<UNIT
+[Unit]
+Before=docker.service ev-node.service
+[Service]
+ExecStart=/usr/bin/python3 -B /usr/local/lib/adapter/adapter.py {MEMBER_ETH_PORT}
+[Install]
+WantedBy=multi-user.target
+UNIT
+systemctl enable --quiet --now lab-adapter
+"""
+
+
+def start(lab: Settings) -> None:
+    """Start all projects on the first host, and wait until the public RPC has blocks."""
+    for member in lab.hosts:
+        compose.copy_scripts(member)
+        if _NEEDS_ADAPTER:
+            shutil.copy(_DIRECTORY / "adapter.py", machine.root(member) / "root")
+            sh(member, _ADAPTER)
+    host = lab.hosts[0]
+    install(lab, host)
+    for project in PROJECTS:
+        up(host, project)
+        if project == "single-sequencer":
+            wait_for_sequencer(host)
+    wait_for_blocks(host)
+
+
+def install(lab: Settings, host: Host) -> None:
+    """Install Docker, the images and the projects' files on a host."""
+    root = machine.root(host)
+    container.start_docker(lab, host)
+    (root / "root" / "image").mkdir()
+    machine.install_binary(host, chain.binary(lab), "/root/evm")
+    machine.install_binary(host, execution.require_binary(lab), "/root/client")
+    if libraries := reth.find_libraries():
+        run(["cp", "-rLT", libraries, f"{root}/root/libraries"])
+    sh(host, _IMAGES.replace("@client@", _REAL_CLIENT if execution.IS_RETH else _STANDIN_CLIENT))
+    stacks = root / STACKS.lstrip("/")
+    shutil.copytree(_DIRECTORY / "stacks", stacks)
+    genesis = json.loads(execution.read_genesis())
+    genesis["alloc"].update({account.address: {"balance": hex(10**22)} for account in ACCOUNTS})
+    (stacks / "single-sequencer" / "genesis.json").write_text(json.dumps(genesis), encoding="utf-8")
+    (stacks / "single-sequencer" / "passphrase").write_text("a-passphrase\n", encoding="utf-8")
+    variables = {
+        "LAB_DA": chain.da_address(lab).removeprefix("http://"),
+        "LAB_ADAPTED": "ev-reth" if _NEEDS_ADAPTER else "unused",
+        "RETH_FLAGS": _RETH_FLAGS,
+    }
+    for project in PROJECTS:
+        text = "".join(f"{name}={value}\n" for name, value in variables.items())
+        (stacks / project / ".env").write_text(text, encoding="utf-8")
+
+
+def sh(host: Host, script: str) -> str:
+    return machine.execute(host, ["sh", "-ec", script], timeout=TIMEOUT_S).stdout
+
+
+def up(host: Host, project: str, options: str = "") -> None:
+    sh(host, f"cd {STACKS}/{project} && docker compose up --detach {options}")
+
+
+def wait_for_sequencer(host: Host) -> None:
+    """Wait until the sequencer's container has a block."""
+
+    def describe() -> str | None:
+        ask = "curl --silent --json {} http://127.0.0.1:7331/evnode.v1.StoreService/GetState"
+        reply = sh(host, f"docker exec single-sequencer {ask} || true")
+        return None if "lastBlockHeight" in reply else sh(host, "docker logs --tail=3 single-sequencer 2>&1")
+
+    wait_for("the sequencer", describe, timeout=TIMEOUT_S, interval=1)
+
+
+def wait_for_blocks(host: Host) -> None:
+    """Wait until the public RPC of a host gets a new block."""
+    heights: list[str] = []
+
+    def describe() -> str | None:
+        try:
+            heights.append(call(host, "eth_blockNumber"))
+        except RpcError as error:
+            return str(error)
+        return None if heights[-1] != heights[0] else f"height {heights[0]}"
+
+    wait_for(f"new blocks at the full node on {host.name}", describe, timeout=TIMEOUT_S, interval=1)
+
+
+def wait_for_peers(host: Host, count: int) -> None:
+    """Wait until the full node's execution client has made the reconnect after its start, and has its peers."""
+
+    def describe() -> str | None:
+        if machine.execute(host, ["pgrep", "--full", "admin nodeInfo"], check=False).stdout:
+            return "it has yet to reconnect"
+        peers = int(call(host, "net_peerCount"), 16)
+        return None if peers == count else f"{peers} peers"
+
+    wait_for(f"the peers of the full node on {host.name}", describe, timeout=TIMEOUT_S, interval=1)
+
+
+def wait_for_leader(hosts: list[Host]) -> Host:
+    """Return the one of these members that leads."""
+    leaders: list[Host] = []
+
+    def describe() -> str | None:
+        nodes = {host: Node(host, MEMBER_RPC_PORT) for host in hosts}
+        leaders[:] = [host for host, node in nodes.items() if node.is_leader()]
+        for node in nodes.values():
+            node.close()
+        return None if len(leaders) == 1 else f"{len(leaders)} leaders"
+
+    wait_for("a leader", describe, timeout=TIMEOUT_S, interval=1)
+    return leaders[0]
+
+
+def list_own_units(host: Host) -> list[str]:
+    """Return the loaded units and the unit files of the collection on a host."""
+    loaded = sh(host, "systemctl list-units --all --plain --no-legend --state=loaded 'evnode-*' 'ev-node*'")
+    files = sh(host, "find /etc/systemd/system -name 'evnode-*' -o -name 'ev-node*'")
+    return [*loaded.splitlines(), *files.splitlines()]
