@@ -122,6 +122,9 @@ def test_one_refusal_has_every_change(lab: Settings, controller: Controller, wal
     host = lab.hosts[0]
     refused = operator.run(controller, "adopt-refused", "--tags", "adopt")
     assert refused.code != 0 and toolbox.list_own_units(host) == []
+    manual = (CHECKOUT / "docs" / "migrate" / "docker.md").read_text(encoding="utf-8")
+    (shown,) = re.findall(r"```text\n(.*?)```", manual, re.DOTALL)
+    assert " ".join(shown.split()) in refused.text
     edited = operator.edit_compose_files(host, refused, operator.BEFORE_MOVE)
     assert {path.split("/")[-2] for path in edited} == {*toolbox.PROJECTS}, refused.tail(150)
     assert wallet.list_lost() == []
@@ -203,6 +206,7 @@ def test_a_second_full_node_survives_the_first_host(
     toolbox.up(host, "da-local")
     toolbox.up(host, "fullnode")
     succeed(controller, "lead", "--tags", "lead", "-e", f"evnode_leader={first.name}")
+    toolbox.wait_until_caught_up(host, host)
     with Wallet(host, 1) as second:
         assert second.list_lost() == []
         toolbox.wait_for_peers(host, HOSTS)
@@ -220,6 +224,7 @@ def test_a_second_full_node_survives_the_first_host(
             assert second.list_lost() == lost
             network.heal(lab, first)
             fleet.power_on(lab, [first])
+            toolbox.wait_until_caught_up(first, host)
     toolbox.sh(host, f"cd {toolbox.STACKS}/fullnode && docker compose down")
     assert wallet.list_lost() == []
 

@@ -27,6 +27,7 @@ MEMBER_ETH_PORT, MEMBER_RPC_PORT = 8547, 7332
 """Where adopt puts the sequencer's ports, because the full node publishes their numbers."""
 TIMEOUT_S = 600
 
+_MAX_LAG_BLOCKS = 20
 _DIRECTORY = Path(__file__).parent
 _NEEDS_ADAPTER = execution.IS_RETH and execution.needs_proxy()
 _RETH_FLAGS = (
@@ -149,6 +150,20 @@ def wait_for_blocks(host: Host) -> None:
         return None if heights[-1] != heights[0] else f"height {heights[0]}"
 
     wait_for(f"new blocks at the full node on {host.name}", describe, timeout=TIMEOUT_S, interval=1)
+
+
+def wait_until_caught_up(host: Host, member: Host) -> None:
+    """Wait until a host's full node has a member's blocks. A busy machine replays only a few blocks a second."""
+
+    def describe() -> str | None:
+        try:
+            height = int(call(host, "eth_blockNumber"), 16)
+            lag = int(execution.call_rpc(member, "eth_blockNumber", at=("127.0.0.1", MEMBER_ETH_PORT)), 16) - height
+        except RpcError as error:
+            return str(error)
+        return None if lag < _MAX_LAG_BLOCKS else f"{lag} blocks behind"
+
+    wait_for(f"the full node on {host.name} to catch up", describe, timeout=3 * TIMEOUT_S, interval=2)
 
 
 def wait_for_peers(host: Host, count: int) -> None:
