@@ -17,6 +17,7 @@ import typing as t
 from .._system import files, systemd, unit_writer
 from .._system.errors import HaError
 from .._system.paths import UNITS
+from .._system.service_names import forward_prefix
 from .._system.trusted_path import join
 from .._system.unit_writer import Command
 
@@ -76,7 +77,7 @@ def install(
 def remove(unit: str, address: str | None = None, *, run: Runner) -> None:
     """Close the ports that ``install`` has opened, or only the one at ``address``, so that containers can have them."""
     # Another unit's name may begin like this one.
-    name = re.escape(_name(unit, address)) if address else rf"{re.escape(_prefix(unit))}\d+"
+    name = re.escape(_name(unit, address)) if address else rf"{re.escape(forward_prefix(unit))}\d+"
     pattern = re.compile(rf"{name}\.(socket|service)")
     paths = sorted(join(UNITS, name) for name in os.listdir(UNITS) if pattern.fullmatch(name))
     for path in paths:
@@ -94,8 +95,4 @@ def socket_unit(unit: str, address: str) -> str:
 
 
 def _name(unit: str, address: str) -> str:
-    return f"{_prefix(unit)}{address.rpartition(':')[2]}"
-
-
-def _prefix(unit: str) -> str:
-    return f"evnode-containers-{unit}-"
+    return f"{forward_prefix(unit)}{address.rpartition(':')[2]}"

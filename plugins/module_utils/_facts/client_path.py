@@ -11,7 +11,6 @@ import os
 import typing as t
 from urllib.parse import urlsplit
 
-from .._adopt import record
 from .._member import listeners, proxy_key
 from .._member.client_peers import Peers, read_peers
 from .._member.client_proxy import (
@@ -26,12 +25,15 @@ from .._member.client_proxy import (
 from .._member.proxy_probe import ProxyError, has_open_cli, probe_client_ports, read_leader_checks
 from .._node.client_flags import LISTENERS
 from .._node.http_client import HttpError, request
+from .._system.files import read_bytes
 from .._system.host_port import join_address
-from .._system.paths import STATE_DIR
+from .._system.paths import UNITS
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import ESTABLISHED, LISTEN, listening_sockets_of, tcp_sockets
+from .._system.procfs import ESTABLISHED, LISTEN, TcpSocket, listening_sockets_of, tcp_sockets
+from .._system.service_names import forward_prefix
 from .._system.systemd import read_main_pid
+from .._system.trusted_path import join
 from .._system.wait import wait_until
 from .._types.clients import ClientPathStatus, PeerStatus, ProxyStatus
 from .port import Target, connect
@@ -133,13 +135,17 @@ def _list_loopback_ports(unit: str, execution_url: str | None, run: Runner) -> l
         url = urlsplit(execution_url if "//" in execution_url else f"//{execution_url}")
         ports = {url.port, LISTENERS[1].default}
         sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port in ports]
-        # A forward serves only the containers of this host.
-        adoption = record.load(record.record_directory(STATE_DIR, unit))
-        sockets = [sock for sock in sockets if not adoption or f"{sock.ip}:{sock.port}" not in adoption.forwards]
+        sockets = [sock for sock in sockets if not _is_forward(unit, sock)]
     else:
         pid = read_main_pid(f"{unit}.service", run=run)
         sockets = listening_sockets_of(node_process(pid) or pid) if pid else []
     return sorted({sock.port for sock in sockets} - {sock.port for sock in sockets if not sock.ip.is_loopback})
+
+
+def _is_forward(unit: str, listener: TcpSocket) -> bool:
+    """Return whether a listener is one of an adoption's, which serve only the containers of this host."""
+    content = read_bytes(join(UNITS, f"{forward_prefix(unit)}{listener.port}.socket")) or b""
+    return f"ListenStream={listener.ip}:{listener.port}".encode() in content.splitlines()
 
 
 def _read_peers(peers: Peers, run: Runner) -> PeerStatus:

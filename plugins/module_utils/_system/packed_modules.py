@@ -14,8 +14,8 @@ MODULES = {
         "_member": "member pause",
         "_node": "block_log execution flags host_address http_client rpc",
         "_system": """as_account as_user disk errors files host_port image_root journal json_text masking namespaces
-            open_files packed packed_modules paths process procfs service_account socket_priority systemd tools tree
-            trust trusted_path unit_file unit_properties unit_secrets unit_writer wait""",
+            open_files packed packed_modules paths process procfs service_account service_names socket_priority
+            systemd tools tree trust trusted_path unit_file unit_properties unit_secrets unit_writer wait""",
     },
     "_da_monitor.service": {
         "_da_monitor": """access backoff client_repair config members pause_probe position repair_monitor

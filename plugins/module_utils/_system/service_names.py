@@ -37,3 +37,8 @@ def watch_user(unit: str) -> str:
     The service's own name may be too long, and is taken by its dynamic user while an earlier version runs.
     """
     return service_name(WATCH, hashlib.sha256(unit.encode()).hexdigest()[:8])
+
+
+def forward_prefix(unit: str) -> str:
+    """Return how the units begin that forward the containers' connections after an adoption. Their port follows."""
+    return f"evnode-containers-{unit}-"
