@@ -578,9 +578,7 @@ def _start_dependencies(command: _Command) -> list[str]:
 
 def _start_required_changes(facts: AdoptFacts) -> RequiredChanges:
     components = [each for each in (facts, facts.get("client")) if each]
-    return RequiredChanges(
-        {each["origin"]["container"]["name"]: network for each in components if (network := each.get("network"))}
-    )
+    return RequiredChanges([network for each in components if (network := each.get("network"))])
 
 
 def _client(

@@ -5,7 +5,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Sequence
 
 from ...module_utils._node.client_flags import LISTENERS, PEERS_PORT
 from ...module_utils._types.adoption import NetworkFacts
@@ -19,13 +19,13 @@ _CLIENT_PORTS = frozenset(listener.default for listener in (*LISTENERS, PEERS_PO
 
 
 class RequiredChanges:
-    """``networks``: those of the containers that may move, by their names."""
+    """``networks``: those of the containers that may move."""
 
-    def __init__(self, networks: Mapping[str, NetworkFacts]) -> None:
-        self._used = {port for network in networks.values() for port in network["host_ports"]}
-        self._listening = {(name, each["port"]) for name, network in networks.items() for each in network["listeners"]}
+    def __init__(self, networks: Sequence[NetworkFacts]) -> None:
+        self._used = {port for network in networks for port in network["host_ports"]}
+        self._listening = {each["port"] for network in networks for each in network["listeners"]}
         self._chosen: dict[tuple[str, int], int] = {}
-        self._bindings: dict[tuple[str, str], Container] = {}
+        self._bindings: set[tuple[str, str]] = set()
         self._reasons: list[str] = []
         self._manual_steps: list[str] = []
         self.edits = ComposeChanges()
@@ -38,14 +38,14 @@ class RequiredChanges:
         key = (container["name"], port)
         if key not in self._chosen:
             taken = {*self._used, *self._chosen.values(), *(_CLIENT_PORTS - {port})}
-            taken |= {number for name, number in self._listening if number != port}
+            taken |= self._listening - {port}
             taken |= {each["host_port"] for each in container["published_ports"]}
             self._chosen[key] = next(each for each in range(max(port, FIRST_PORT), 1 << 16) if each not in taken)
         return self._chosen[key]
 
     def publish(self, container: Container, binding: str) -> None:
         if (container["name"], binding) not in self._bindings:
-            self._bindings[container["name"], binding] = container
+            self._bindings.add((container["name"], binding))
             self.edits.add_items(container, "ports", [binding])
 
     def add_reason(self, reason: str) -> None:

@@ -52,7 +52,7 @@ def facts(*more: str, listeners: tuple[int, ...] = (8545, 8551, 9001, 30303), **
 
 
 def plan_client(client: dict[str, Any], unit: str = "ev-node", rpc_port: int = 0) -> adopt_client.Client:
-    return adopt_client.plan_client(client, unit, RequiredChanges({}), rpc_port)
+    return adopt_client.plan_client(client, unit, RequiredChanges([]), rpc_port)
 
 
 def start_line(client: adopt_client.Client) -> str:

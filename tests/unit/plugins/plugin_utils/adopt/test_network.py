@@ -28,7 +28,7 @@ def network(*ports: dict[str, Any], **changes: Any) -> Network:
     facts.update(changes)
     own_ports = [published(7331, 17331, "127.0.0.1"), published(7676, 7676), published(6060, 6060), *ports]
     container = neighbour("sequencer", "chain_sequencer_1", ports=own_ports)["container"]
-    return Network(facts, container, RequiredChanges({container["name"]: facts}))
+    return Network(facts, container, RequiredChanges([facts]))
 
 
 @pytest.mark.parametrize(
