@@ -193,6 +193,9 @@ def _render_clients(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
     if proxy.has_execution_client:
         websocket_port = [
             "    # The proxy's own port serves both of an execution client's ports.",
+            "    # HAProxy 2.2 keeps a request's port for the connection, also after a refused upgrade.",
+            "    tcp-request session set-var(sess.port) dst_port",
+            f"    http-request set-dst-port var(sess.port) if {{ so_name -m beg {OWN}- }}",
             f"    http-request set-dst-port int({max(proxy.ports)}) if {{ so_name -m beg {OWN}- }} {IS_WEBSOCKET}",
         ]
     return [

@@ -189,6 +189,15 @@ def test_a_websocket_at_the_proxys_own_port_reaches_the_clients_second_port(make
     assert ask_name(open_websocket(connect_like_nginx(world))) == "c"
 
 
+def test_a_refused_websocket_does_not_divert_later_calls(make_world):
+    """HAProxy 2.2 changes the port of the whole connection, which a front end may share between its users."""
+    world = start(make_world, "c", is_peered=True)
+    connection = connect_like_nginx(world)
+    upgrade = {"Upgrade": "websocket", "Connection": "upgrade", "Sec-WebSocket-Key": "AAAAAAAAAAAAAAAAAAAAAA=="}
+    assert (get(connection, "/refused", upgrade)[0], post(connection)) == (400, 202)
+    assert [(each.member, each.port) for each in world.received] == [("c", PORTS[0])]
+
+
 def test_a_filter_call_waits_for_a_client_that_is_not_current(make_world, monkeypatch):
     monkeypatch.setattr(proxy_evm, "_BRIDGE_RESTART", "fall 3")
     world = start(make_world, "c", **LOCAL_FILTERS)

@@ -97,6 +97,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.server.server_address[1] == WATCH_PORT and self.path != "/leader":
             self.reply(200 if (self.server.name, self.path) in self.server.world.watch_routes else 404)
             return
+        if self.path == "/refused":
+            self.reply(400)
+            return
         if not self.headers.get("Upgrade"):
             self.reply(200 if is_leader else 503)
             return
