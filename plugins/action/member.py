@@ -10,7 +10,6 @@ from collections.abc import Mapping
 from ..module_utils._member.member import addresses_of
 from ..module_utils._node.flags import mask_environment
 from ..module_utils._node.host_address import rewrite_for_host
-from ..module_utils._operations.state_module import MEMBER_SPEC
 from ..module_utils._system.errors import HaError
 from ..plugin_utils._action.member_action import MemberAction
 from ..plugin_utils._action.remote import member_options
@@ -37,6 +36,13 @@ _MOVED = (
         ("addresses",),
     ),
 )
+_EARLIER_OPTIONS = frozenset(
+    {
+        "addresses", "allow_unguarded", "application_flags", "client", "environment", "fault", "files", "has_run",
+        "intake_ports", "keep_running_guard", "keep_staged", "leader_too", "members_down", "program", "program_sha256",
+        "restart_reason", "role", "run_key", "self_repair", "successor", "timeout", "watch_port",
+    }
+)  # fmt: skip
 
 
 class ActionModule(MemberAction):
@@ -46,9 +52,9 @@ class ActionModule(MemberAction):
         arguments = self._task.args
         for action, states, options in _MOVED:
             if arguments.get("state") in states:
-                return action, {
-                    name: arguments[name] for name in ("state", *MEMBER_SPEC, *options) if name in arguments
-                }
+                # An unknown name is passed on, so that the module refuses it.
+                ignored = _EARLIER_OPTIONS - set(options)
+                return action, {name: value for name, value in arguments.items() if name not in ignored}
         return super().route()
 
     @staticmethod
