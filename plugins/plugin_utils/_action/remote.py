@@ -21,6 +21,7 @@ from ...module_utils._system.paths import lock_path
 from .._config.dependencies import member_settings
 from .._findings.typed_command import resolve_commands
 from .._run.chain import Cluster
+from .._run.connection_errors import NO_TEMPORARY_DIRECTORY, find_host_error
 from .._run.registered import Result
 from .._run.run import Run
 from . import leases
@@ -120,9 +121,22 @@ def send(
         )
     finally:
         gc.enable()
+    if result.get("failed") and (cause := _find_start_error(action, result)):
+        result["msg"] = f"Ansible cannot run a module there: {cause}"
     if isinstance(result.get("msg"), str):
         result["msg"] = resolve_commands(result["msg"])
     return result
+
+
+def _find_start_error(action: ActionBase, result: Mapping[str, t.Any]) -> str | None:
+    """Return why a module has returned no result. Ansible's own message only says that it could not parse one."""
+    cause = find_host_error(f"{result.get('module_stderr', '')} {result.get('module_stdout', '')}")
+    if cause != NO_TEMPORARY_DIRECTORY:
+        return cause
+    # Python does not say why it cannot write there.
+    probe = action._low_level_execute_command("LC_ALL=C sh -c 'f=$(mktemp) && /bin/echo x >$f; rm -f $f'")
+    reason = find_host_error(f"{probe['stderr']} {probe['stdout']}")
+    return f"it cannot write to /tmp ({reason})" if reason else cause
 
 
 def target_of(action: ActionBase, task_vars: Mapping[str, t.Any]) -> str:
