@@ -79,25 +79,30 @@ def sign_spare_transfer(lab: Settings) -> str:
     return str(sign_transfer(0, key=account.key.to_0x_hex()).raw_transaction.to_0x_hex())
 
 
-def at_handover(lab: Settings, host: Host, transaction: str) -> contextlib.AbstractContextManager[_Blocks]:
+def at_handover(
+    lab: Settings, host: Host, transaction: str, *, empty_blocks: int = 0
+) -> contextlib.AbstractContextManager[_Blocks]:
     """Put a host's execution client one block ahead whenever a handover stops its node, unless it has that transaction.
 
-    It is the state of a leader that was executing a block. After this context, the list has their heights and hashes.
+    It is the state of a leader that was executing a block. With `empty_blocks` after it, it is that of a client whose
+    node has lost committed blocks. After this context, the list has their heights and hashes.
     """
-    return _at_stop(lab, host, f"systemctl is-active {history.handover_unit(lab)} | grep -q ^activ", transaction)
+    condition = f"systemctl is-active {history.handover_unit(lab)} | grep -q ^activ"
+    return _at_stop(lab, host, condition, [transaction, *[""] * empty_blocks])
 
 
 def empty_at_next_stop(lab: Settings, host: Host) -> contextlib.AbstractContextManager[_Blocks]:
     """Like `at_handover`, but only once, for any stop, and with an empty block, which reth replaces by itself."""
-    return _at_stop(lab, host, f"test ! -s {_BLOCKS}", "")
+    return _at_stop(lab, host, f"test ! -s {_BLOCKS}", [""])
 
 
 @contextlib.contextmanager
-def _at_stop(lab: Settings, host: Host, condition: str, transaction: str) -> Iterator[_Blocks]:
+def _at_stop(lab: Settings, host: Host, condition: str, transactions: list[str]) -> Iterator[_Blocks]:
+    """`transactions`: one for each block, or an empty string."""
     blocks: _Blocks = []
     source = Path(extra_block.__file__).read_text(encoding="utf-8")
     machine.execute(host, ["sh", "-ec", f"cat >{_SCRIPT}; : >{_BLOCKS}"], stdin=source)
-    command = f"python3 {_SCRIPT} {execution.ETH_PORT} {transaction} >>{_BLOCKS}"
+    command = " && ".join(f"python3 {_SCRIPT} {execution.ETH_PORT} {each} >>{_BLOCKS}" for each in transactions)
     guard.add_drop_in(lab, host, f"ExecStopPost=-+/bin/sh -c '{condition} && {command}'")
     try:
         yield blocks

@@ -173,7 +173,8 @@ receipt:
     - C(healthy) is whether this host has the next block and that block builds on block C(n). If not, C(problem)
       describes what was found. C(leader) is whether this host was the leader at that time.
     - C(abandoned_block) has the C(height) of a block that had to be removed from the execution client, and the
-      C(error) if that failed.
+      C(error) if that failed. If there were several blocks, C(last_height) is the highest. With O(trust), C(saved) of
+      their transactions are first written to the file C(saved_to), and C(save_error) is why some were not.
     - C(parts) contains the duration of each phase in seconds. C(started_at) is the start time of the node's process, as
       a Unix timestamp.
   returned: success

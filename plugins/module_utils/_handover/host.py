@@ -366,6 +366,8 @@ class Machine:
             block_hash = self._await_height(n, digest, token)
             self.marks["reached"] = boot_clock()
             client_hash = ""
+            if settings.to == SINGLE:
+                self.client_ahead.refuse_committed(n)
             if settings.to == SINGLE and not settings.leads:
                 client_hash, self._abandoned_head = self._client_block(n), self.client_ahead.find_head(n)
                 record.write(settings, record.PROMISED, n, block_hash)

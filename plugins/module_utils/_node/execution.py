@@ -84,6 +84,21 @@ class ExecutionClient:
         block = self._call("eth_getBlockByNumber", [hex(height), False])
         return bare_hex(block.get("stateRoot")) if isinstance(block, dict) else None
 
+    def list_transactions(self, height: int) -> list[str]:
+        """Return the hashes of a block's transactions."""
+        block = self._call("eth_getBlockByNumber", [hex(height), False])
+        hashes = block.get("transactions") if isinstance(block, dict) else None
+        if not isinstance(hashes, list):
+            raise ExecutionError(f"{self.url} has no block {height}")
+        return [printable(str(each)) for each in hashes]
+
+    def raw_transaction(self, transaction_hash: str) -> str:
+        """Return a transaction as ``eth_sendRawTransaction`` takes it."""
+        raw = self._call("eth_getRawTransactionByHash", [transaction_hash])
+        if not isinstance(raw, str) or not re.fullmatch("0x[0-9a-fA-F]+", raw):
+            raise ExecutionError(f"{self.url} has no transaction {transaction_hash}")
+        return raw
+
     def chain_id(self) -> int:
         return self._call_for_number("eth_chainId", "chain id")
 

@@ -168,7 +168,7 @@ class Status(_StatusRequired, total=False):
 
     A value is None if it was not requested or could not be read. In the second case ``reasons`` has the error under the
     same key. ``reasons["start"]`` says why the node can never start again. The action plugin adds ``profile`` for a
-    health check.
+    health check. ``voters``: the node ids of the other members that respond on their Raft port, read for a rollback.
     """
 
     profile: Profile | None
@@ -185,6 +185,7 @@ class Status(_StatusRequired, total=False):
     last_error: str | None
     is_replaying: bool
     is_rebuilding: bool
+    voters: t.Sequence[str]
     is_head_rejected: bool
     min_logged_height: int
     pruned_height: int | None
@@ -200,11 +201,22 @@ class LastBlock(t.TypedDict, total=False):
     hash: str
 
 
-class AbandonedBlock(t.TypedDict):
-    """A block that a handover had to remove from the execution client. ``error``: why it could not."""
-
+class _AbandonedBlockRequired(t.TypedDict):
     height: int
     error: str | None
+
+
+class AbandonedBlock(_AbandonedBlockRequired, total=False):
+    """A block that a handover had to remove from the execution client. ``error``: why it could not.
+
+    ``last_height``: the highest one, if there are several. A forced rollback has first ``saved`` that many transactions
+    to the file ``saved_to``. ``save_error``: why it could not save all.
+    """
+
+    last_height: int
+    saved: int
+    saved_to: str
+    save_error: str
 
 
 class Receipt(LastBlock, total=False):

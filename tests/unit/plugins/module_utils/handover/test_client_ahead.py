@@ -6,8 +6,10 @@
 
 from __future__ import annotations
 
+import json
 import os
 import subprocess
+from pathlib import Path
 from unittest import mock
 
 import pytest
@@ -19,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.prot
     Returned,
     Started,
 )
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from tests.unit.plugins.module_utils.handover.fake_cluster import mode_of
 from tests.unit.plugins.module_utils.handover.test_host import NOT_CANCELLED, Scene, reason
@@ -31,7 +34,7 @@ class Client:
 
     def __init__(self):
         self.head, self.name, self.is_empty, self.error, self.version_text = N + 1, "abandoned", False, None, "reth/v2"
-        self.node, self.unwound = None, []
+        self.node, self.unwound, self.unserved = None, [], None
 
     def block(self, height):
         height = height or self.head
@@ -42,6 +45,15 @@ class Client:
 
     def version(self):
         return self.version_text
+
+    def list_transactions(self, height):
+        return [f"0x{height}"]
+
+    def raw_transaction(self, transaction_hash):
+        assert not self.unwound
+        if transaction_hash == self.unserved:
+            raise ExecutionError("it has no such transaction")
+        return f"{transaction_hash}ff"
 
     def prepare(self, _unit, _client, height, _run):
         def apply():
@@ -150,3 +162,67 @@ def test_systemd_starts_a_client_that_a_dead_handover_has_stopped(tmp_path, was_
     assert [word for word in started if word.endswith(".service")] == ["reth.service"] * was_stopped + [
         settings.service
     ]
+
+
+@pytest.mark.parametrize(("unserved", "heights"), [(None, [21, 22, 23]), ("0x23", [21, 22])])
+def test_a_forced_rollback_saves_the_transactions_of_all_blocks_that_it_removes(agree, client, unserved, heights):
+    client.head, client.unserved = N + 3, unserved
+    env = agree(trust=True)
+    assert env.host.commit(N, "h20") == Committed() and client.head == N
+    result = env.host.client_ahead.result
+    assert (result["height"], result["last_height"], "save_error" in result) == (N + 1, N + 3, bool(unserved))
+    saved = list(map(json.loads, Path(result["saved_to"]).read_text(encoding="utf-8").splitlines()))
+    assert saved == [{"height": height, "hash": f"0x{height}", "raw": f"0x{height}ff"} for height in heights]
+
+
+@pytest.mark.parametrize("name", ["node-1", "node-2"])
+def test_no_other_rollback_removes_more_than_one_block(tmp_path, client, name):
+    """Only the newest block can be an abandoned one. The one below it was committed."""
+    env = Scene(tmp_path, name, "single", block_time=1000, execution_rpc="http://127.0.0.1:8545", reth_unit="reth")
+    client.node, client.head = env.node, N + 2
+    assert env.leave() == N
+    assert "blocks 21 to 22" in reason(env.host.reach(N, "", NOT_CANCELLED))
+    assert env.host.back() == Returned()
+    assert (client.unwound, env.node.runs_as, env.host.client_ahead.result["last_height"]) == ([], "raft", N + 2)
+
+
+def test_an_aborted_cutover_does_not_unwind_beside_a_sequencer_that_may_still_run(tmp_path, client, monkeypatch):
+    env = Scene(tmp_path, execution_rpc="http://127.0.0.1:8545", reth_unit="reth")
+    n, digest = env.freeze()
+    client.node, client.head = env.node, n + 1
+    env.host.reach(n, digest, NOT_CANCELLED)
+    monkeypatch.setattr(env.host, "_verify_stop", lambda: "it did not stop")
+    env.host.back()
+    assert not client.unwound
+
+
+def test_the_client_is_stopped_for_the_unwind_and_marked_meanwhile(agree, client):
+    env, steps = agree(is_planned=True), []
+
+    def record(verb):
+        return lambda *_args, **_options: steps.append((verb, os.path.exists(env.settings.client_stopped), client.head))
+
+    client_ahead.systemd.stop.side_effect, client_ahead.systemd.start.side_effect = record("stop"), record("start")
+    assert env.host.commit(N, "h20") == Committed()
+    assert steps == [("stop", True, N + 1), ("start", True, N)]
+    assert not os.path.exists(env.settings.client_stopped)
+
+
+@pytest.mark.parametrize("is_rejected", [True, False])
+def test_a_replaced_block_is_removed_only_if_the_node_has_rejected_it(
+    tmp_path,
+    client,
+    monkeypatch,
+    is_rejected,
+):
+    """The node stays at N - 1 until its first restart, and its client has a block N."""
+    env = Scene(tmp_path, "node-2", "single", block_time=1000, execution_rpc="http://127.0.0.1:8545", reth_unit="reth")
+    client.node, client.head = env.node, N
+    assert env.leave() == N
+    start = mock.Mock(wraps=env.host.start_node)
+    monkeypatch.setattr(env.host, "start_node", start)
+    monkeypatch.setattr(env.host.client, "state", lambda: {"height": N if start.called else N - 1})
+    monkeypatch.setattr(host.RefetchTimer, "is_due", lambda *_arguments: True)
+    monkeypatch.setattr(host, "is_head_rejected", lambda *_arguments: is_rejected)
+    assert isinstance(env.host.reach(N, "", NOT_CANCELLED), Reached)
+    assert client.unwound == ([""] if is_rejected else [])
