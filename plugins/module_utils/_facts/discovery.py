@@ -25,7 +25,6 @@ from collections.abc import Mapping, Sequence
 
 from .._member import crash_loop
 from .._member import mode as _mode
-from .._member.receipt import read_rollback_target
 from .._node import block_log, da_polling, version
 from .._node import flags as _node_flags
 from .._node.peer_id import peer_id_in
@@ -87,6 +86,7 @@ from .._types.readings import (
     YamlFile,
 )
 from . import default_home, wrapper
+from .standing import read_standing
 
 # "      --evnode.node.block_time duration   time between two blocks". A boolean flag has no type.
 _AFTER = re.compile(r"^After=(.*)$", re.MULTILINE)
@@ -201,7 +201,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
         "cluster": _mode.cluster_number(unit) or int(mode == Mode.RAFT),
         # A host that replaced a lost one has never taken part in a handover.
         "handed_over": os.path.exists(join(STATE_DIR, unit, RECEIPT)),
-        "rolled_back_to": read_rollback_target(unit),
+        "standing": read_standing(unit, mode, config_dir),
     }
 
 

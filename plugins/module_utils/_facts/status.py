@@ -31,7 +31,7 @@ from .._node.flags import execution_url
 from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
-from .._system import journal, lock, unfinished
+from .._system import lock, unfinished
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._system.host_port import host_of, join_address
@@ -49,9 +49,10 @@ from .client_path import read_client_path
 from .da import read_da_status
 from .discovery import start_arguments
 from .p2p_peers import read_p2p_peers
-from .raft_reference import read_peers, wait_for_reference
+from .raft_reference import query_peers, read_peers, wait_for_reference
 from .reach import list_all_ports, read_reach
 from .service_versions import read_service_versions
+from .standing import is_rebuilding
 from .wrapper import node_process
 
 # The chain advances between two requests. This many attempts suffice to get a head on which both responses agree.
@@ -326,7 +327,10 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
             reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
     if status["mode"] == Mode.FOLLOWER:
         reading.read("halt", lambda: read_halt(unit))
-        reading.read("is_rebuilding", lambda: _is_rebuilding(unit))
+        reading.read("maintenance", lambda: read_maintenance(unit))
+        reading.read("is_rebuilding", lambda: is_rebuilding(unit))
+    if query.store_timeout is not None:
+        reading.read("voters", lambda: [peer.node_id for peer in query_peers(read_peers(unit))])
     # A node in a crash loop responds for a moment after each start.
     is_failing = is_silent or bool(status["crashes"])
     if status["mode"] != ABSENT and (is_failing or (query.health and not _has_recent_block(status))):
@@ -344,12 +348,6 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
 def _read_lock(unit: str) -> dict[str, t.Any]:
     holder = lock.describe_holder(lock_path(unit))
     return {"lock_holder": holder, "stale_lock": holder["run"] if holder and not holder["is_active"] else None}
-
-
-def _is_rebuilding(unit: str) -> bool:
-    """Return whether a rebuild has moved the member's data aside, and it has not got a new Raft log since."""
-    events = [entry.get("event") for entry in journal.read_recent(join(STATE_DIR, unit, "journal.jsonl"))]
-    return [event for event in events if event in ("emptying", "sealed")][-1:] == ["emptying"]
 
 
 def _read_last_error(reading: _Reading, unit: str, run: Runner, *, is_failing: bool) -> str | None:

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import typing as t
 
 from .._system.errors import HaError
 from .._system.files import read_bytes
@@ -14,15 +15,22 @@ from .._system.paths import RECEIPT, STATE_DIR
 from .._system.trusted_path import TrustedPath, join
 
 
-def read_rollback_target(unit: str, state_dir: TrustedPath = STATE_DIR) -> str | None:
-    """Return the node id of the single sequencer if the last handover was a committed rollback.
+class Rollback(t.NamedTuple):
+    """The node ids of this host and of the single sequencer. Releases up to 1.3.0 recorded no coordinator."""
 
-    Never raises: a damaged receipt must not make the host unreadable. Releases up to 1.3.0 recorded no coordinator.
+    member: str | None = None
+    coordinator: str | None = None
+
+
+def read_rollback(unit: str, state_dir: TrustedPath = STATE_DIR) -> Rollback:
+    """Return the last handover if that was a committed rollback.
+
+    Never raises: a damaged receipt must not make the host unreadable.
     """
     try:
         receipt = json.loads(read_bytes(join(state_dir, unit, RECEIPT)) or b"{}")
         if receipt["to"] == "single" and receipt["outcome"] == "committed":
-            return str(receipt["coordinator"])
+            return Rollback(*(str(receipt[key]) if receipt.get(key) else None for key in Rollback._fields))
     except (HaError, LookupError, TypeError, ValueError):
         pass
-    return None
+    return Rollback()

@@ -18,6 +18,7 @@ from .._node.raft_store import FILE_NAMES, LOG, holds_blocks
 from .._system import as_account, journal
 from .._system import files as _files
 from .._system.errors import HaError
+from .._system.paths import SEAL
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join
 from .isolated_node import write_membership
@@ -39,7 +40,7 @@ class SealState(t.NamedTuple):
 
 
 def record_path(state_dir: TrustedPath, unit: str) -> TrustedPath:
-    return join(state_dir, unit, "sealed.json")
+    return join(state_dir, unit, SEAL)
 
 
 def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:

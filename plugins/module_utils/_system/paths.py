@@ -58,6 +58,7 @@ def is_managed_unit(path: TrustedPath) -> bool:
 
 HANDOVER_FOLDER = "handover"
 RECEIPT = "handover-receipt.json"
+SEAL = "sealed.json"
 """The file with the outcome of the last handover in which a host took part."""
 
 

@@ -54,7 +54,24 @@ class NodeFacts(t.TypedDict):
     reason: str | None
 
 
-class Profile(t.TypedDict):
+Absence = t.Literal["rebuild", "catch-up"]
+
+
+class Standing(t.TypedDict):
+    """How a host stands with its last cluster.
+
+    ``rolled_back_to`` and ``rolled_back_as``: the node ids of the single sequencer and of this host, if its last
+    handover was a rollback. ``rejoins_after``: why it runs as a full node, if it may become a member again.
+    ``lost_address``: its address in the cluster, if the host no longer has it.
+    """
+
+    rolled_back_to: str | None
+    rolled_back_as: str | None
+    rejoins_after: Absence | None
+    lost_address: str | None
+
+
+class Profile(Standing):
     """The profile of a host that was read, built by ``_config/profile.py``."""
 
     unit: str
@@ -113,7 +130,6 @@ class Profile(t.TypedDict):
     default_trailing_logs: int
     cluster: int
     handed_over: bool
-    rolled_back_to: str | None
     restart: str
     settings_known: bool
     problems: t.Sequence[Problem]

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .profile import Namespaces, NodeFacts
+from .profile import Namespaces, NodeFacts, Standing
 
 UnitUser = t.NewType("UnitUser", str)
 """The user that a unit or the inventory names. The node's binary is never run as a user that a process reports."""
@@ -158,7 +158,7 @@ class Raw(t.TypedDict):
     restart: str
     cluster: int
     handed_over: bool
-    rolled_back_to: str | None
+    standing: Standing
 
 
 class ProbeRequest(t.TypedDict):

@@ -243,7 +243,7 @@ class Reading:
             "default_trailing_logs": state.default_trailing_logs,
             "cluster": raw["cluster"],
             "handed_over": raw["handed_over"],
-            "rolled_back_to": raw.get("rolled_back_to"),
+            **raw["standing"],
             "restart": raw["restart"],
             "settings_known": self.yaml_known and self.flags_known,
             "problems": self.problems,

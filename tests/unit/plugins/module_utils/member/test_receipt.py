@@ -8,7 +8,7 @@ import json
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.receipt import read_rollback_target
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.receipt import read_rollback
 
 ROLLBACK = {"to": "single", "outcome": "committed", "coordinator": "node-3-2"}
 
@@ -30,4 +30,11 @@ def test_target(tmp_path, text, target):
     (tmp_path / "chain").mkdir()
     if text is not None:
         (tmp_path / "chain" / "handover-receipt.json").write_text(text)
-    assert read_rollback_target("chain", str(tmp_path)) == target
+    assert read_rollback("chain", str(tmp_path)).coordinator == target
+
+
+def test_a_receipt_of_version_1_3_0_shows_which_cluster_has_ended(tmp_path):
+    (tmp_path / "chain").mkdir()
+    receipt = {"to": "single", "outcome": "committed", "member": "node-2-2"}
+    (tmp_path / "chain" / "handover-receipt.json").write_text(json.dumps(receipt))
+    assert read_rollback("chain", str(tmp_path)) == ("node-2-2", None)

@@ -1,0 +1,70 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""Read how a host stands with its last cluster: whether it has left for good, may return, or has lost its address."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+import re
+import socket
+
+from .._member.receipt import read_rollback
+from .._system import journal
+from .._system.errors import HaError
+from .._system.files import read_bytes
+from .._system.host_port import host_of
+from .._system.paths import CONFIG_DIR, HANDOVER_FOLDER, SEAL, STATE_DIR
+from .._system.trusted_path import TrustedPath, join
+from .._types.mode import Mode
+from .._types.profile import Absence, Standing
+
+
+def read_standing(
+    unit: str, mode: str, config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR
+) -> Standing:
+    """Never raises: a damaged record must not make the host unreadable."""
+    rollback = read_rollback(unit, state_dir)
+    standing: Standing = {
+        "rolled_back_to": rollback.coordinator,
+        "rolled_back_as": rollback.member,
+        "rejoins_after": None,
+        "lost_address": None,
+    }
+    with contextlib.suppress(HaError, OSError):
+        if mode == Mode.FOLLOWER:
+            standing["rejoins_after"] = _find_absence(unit, state_dir)
+        if mode == Mode.RAFT or standing["rejoins_after"]:
+            standing["lost_address"] = _find_lost_address(unit, config_dir)
+    return standing
+
+
+def is_rebuilding(unit: str, state_dir: TrustedPath = STATE_DIR) -> bool:
+    """Return whether a rebuild has moved the member's data aside, and it has not got a new Raft log since."""
+    events = [entry.get("event") for entry in journal.read_recent(join(state_dir, unit, "journal.jsonl"))]
+    return [event for event in events if event in ("emptying", "sealed")][-1:] == ["emptying"]
+
+
+def _find_absence(unit: str, state_dir: TrustedPath) -> Absence | None:
+    """The cleanup after a rollback removes the seal. Until a handover has ended, its promise may bind this host."""
+    if is_rebuilding(unit, state_dir):
+        return "rebuild"
+    has_log = os.path.exists(join(state_dir, unit, SEAL))
+    return "catch-up" if has_log and not os.path.exists(join(state_dir, unit, HANDOVER_FOLDER)) else None
+
+
+def _find_lost_address(unit: str, config_dir: TrustedPath) -> str | None:
+    """Return the address of this member in its cluster, if the node cannot listen on it."""
+    text = (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
+    found = re.search(r"^raft:\n(?: .*\n)*? +raft_addr: *[\"']?([\da-fA-F.:\[\]]+:\d+)", text, re.MULTILINE)
+    if not found:
+        return None
+    address = host_of(found[1])
+    try:
+        with socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET) as probe:
+            probe.bind((address, 0))
+    except OSError as exc:
+        return address if exc.errno == errno.EADDRNOTAVAIL else None
+    return None

@@ -1,0 +1,63 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""How a host stands with its last cluster."""
+
+from __future__ import annotations
+
+import pytest
+
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import standing
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import journal
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import HANDOVER_FOLDER, SEAL
+
+
+@pytest.mark.parametrize(
+    ("events", "expected"),
+    [
+        ([], False),
+        (["sealed", "handover_start"], False),
+        (["sealed", "emptying"], True),
+        (["sealed", "emptying", "emptied", "sealing"], True),
+        (["emptying", "emptied", "sealing", "sealed"], False),
+    ],
+)
+def test_a_rebuild_lasts_until_the_member_has_a_raft_log(tmp_path, events, expected):
+    (tmp_path / "chain").mkdir()
+    for event in events:
+        journal.append(str(tmp_path / "chain" / "journal.jsonl"), "R", event)
+    assert standing.is_rebuilding("chain", str(tmp_path)) is expected
+
+
+def read(tmp_path, mode, *names, address="127.0.0.1"):
+    for name, text in {
+        "raft/evnode.yaml": f'raft:\n  raft_addr: "{address}:5001"\n',
+        **dict.fromkeys(names, ""),
+    }.items():
+        path = tmp_path / "chain" / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+    return standing.read_standing("chain", mode, str(tmp_path), str(tmp_path))
+
+
+@pytest.mark.parametrize(
+    ("mode", "names", "expected"),
+    [
+        ("follower", [SEAL], "catch-up"),
+        ("follower", [SEAL, f"{HANDOVER_FOLDER}/record.json"], None),
+        ("follower", [], None),
+        ("raft", [SEAL], None),
+    ],
+    ids=["left to catch up", "may have promised", "cleaned up", "member"],
+)
+def test_only_a_full_node_with_its_log_and_without_a_promise_may_rejoin(tmp_path, mode, names, expected):
+    assert read(tmp_path, mode, *names)["rejoins_after"] == expected
+
+
+@pytest.mark.parametrize(
+    ("mode", "address", "is_lost"),
+    [("raft", "127.0.0.1", False), ("raft", "192.0.2.1", True), ("follower", "192.0.2.1", False)],
+)
+def test_a_member_reports_an_address_that_it_cannot_bind(tmp_path, mode, address, is_lost):
+    assert read(tmp_path, mode, address=address)["lost_address"] == (address if is_lost else None)
