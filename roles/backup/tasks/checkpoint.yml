@@ -55,7 +55,7 @@
     stop: "{{ backup_choice.stop }}"
     timeout: "{{ evnode_copy_timeout }}"
   register: backup_checkpoint
-  ignore_errors: "{{ backup_choice.drained is not none }}" # reported once the leader's ports are open
+  ignore_errors: true # reported once the leader's ports are open
   when: backup_is_source
 
 - name: Reopen the leader's client ports
@@ -64,10 +64,11 @@
     directory: "{{ evnode_backup_dir }}"
   when: backup_is_drained
 
+# With ignore_errors, an unreachable host drops out without ending the stage, so the others have to notice.
 - name: Report the failed copy
   ansible.builtin.fail:
-    msg: "{{ backup_checkpoint.msg }}"
-  when: backup_checkpoint is failed
+    msg: "{{ backup_checkpoint.msg | default(backup_choice.member ~ ' became unreachable.') }}"
+  when: backup_checkpoint is failed or backup_choice.member not in ansible_play_hosts
 
 - name: Make the run lock exclusive again
   ansible.builtin.include_role:

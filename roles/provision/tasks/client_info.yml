@@ -8,7 +8,7 @@
   timeout: 300
   register: provision_client_source
   no_log: true # its command line and its variables may hold secrets, and one of its files is the JWT secret
-  ignore_errors: "{{ not provision_installs }}"
+  ignore_errors: true # the last task fails, except in preflight
   when: evnode_is_sequencer
 
 - name: Detect an existing execution client
@@ -16,5 +16,14 @@
     state: read
   timeout: 300
   register: provision_client
-  ignore_errors: "{{ not provision_installs }}"
+  ignore_errors: true
   when: evnode_joins and hostvars[evnode_sequencer_host].provision_client_source.source | default(none, true) is not none
+
+# With ignore_errors, an unreachable host drops out without ending the stage, so the others have to notice.
+- name: Report an execution client that could not be read
+  ansible.builtin.fail:
+    msg: "{{ provision_errors | first if provision_errors else provision_dropped | join(', ') ~ ' became unreachable.' }}"
+  vars:
+    provision_errors: "{{ [provision_client_source, provision_client] | select('failed') | map(attribute='msg') | list }}"
+    provision_dropped: "{{ ([evnode_sequencer_host] + discovery_chain.joining) | reject('in', ansible_play_hosts) | list }}"
+  when: provision_installs | bool and (provision_errors + provision_dropped) | length > 0

@@ -1,9 +1,16 @@
 ---
 # The files on disk come first, because an outage is no time for new settings. But they may be what stops the node.
-- name: Start the member # noqa: ignore-errors the next task retries, and reports a failure
+- name: Start the member # noqa: ignore-errors the next tasks report a failure, or retry
   ansible.builtin.import_tasks:
     file: join.yml
-  ignore_errors: "{{ (node_config_checked | default({})).states[inventory_hostname].changes | default([]) | length > 0 }}"
+  ignore_errors: true
+
+- name: Report a member that could not be started
+  ansible.builtin.fail:
+    msg: "{{ raft_bootstrap_joined.msg }}"
+  when:
+    - raft_bootstrap_joined is failed
+    - (node_config_checked | default({})).states[inventory_hostname].changes | default([]) | length == 0
 
 - name: Start the member with the settings in the inventory
   ansible.builtin.include_tasks:
