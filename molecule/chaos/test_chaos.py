@@ -86,7 +86,7 @@ def test_rollback_without_quorum_continues_from_a_survivor(runner: ChaosRunner) 
     runner.members = survivors
     refused = runner.play("no-quorum", *ROLLBACK)
     assert refused.code != 0
-    assert f"evnode_rollback_trust={survivors[0].name}" in refused.text, refused.tail()
+    assert "can take part" in refused.text and "evnode_rollback_trust" not in refused.text, refused.tail()
     outcome = runner.play("survivor", *ROLLBACK, "-e", f"evnode_rollback_trust={survivors[0].name}")
     assert outcome.code == 0, outcome.errors()
     history.wait_for_height(lab, max(heads.values()) + 2, survivors)

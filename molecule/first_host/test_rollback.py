@@ -47,8 +47,8 @@ def wait_for_blocks(lab: Settings, target: Host, hosts: list[Host]) -> None:
 
 @pytest.mark.usefixtures("target")
 def test_no_run_picks_a_target(controller: Controller) -> None:
-    require_refusal(controller, "-e evnode_rollback_to=MEMBER -e evnode_rollback_lost=node-1", "--tags", "rollback")
-    require_refusal(controller, "add node-1 to evnode_rollback_lost", "--tags", "rollback", *NAMED[:2])
+    require_refusal(controller, "without node-1, which loses no block, run", "--tags", "rollback")
+    require_refusal(controller, " ".join(NAMED), "--tags", "rollback", *NAMED[:2])
 
 
 def test_the_named_member_becomes_the_single_sequencer(lab: Settings, controller: Controller, target: Host) -> None:

@@ -19,7 +19,7 @@ from ..plugin_utils._action.remote import call, secrets_hidden
 from ..plugin_utils._config.sources import desired_settings, desired_variables, polling_state, rollback_settings
 from ..plugin_utils._run.run import Run
 
-_RETURNED = ("access", "current_access", "progress", "submission")
+_RETURNED = ("access", "current_access", "progress", "submission", "inclusion")
 
 
 class ActionModule(ActionBase):

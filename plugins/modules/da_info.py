@@ -49,6 +49,10 @@ options:
   submission_timeout:
     description: Wait up to this many seconds until the latest block of the node at O(rpc_address) has been submitted.
     type: float
+  inclusion_timeout:
+    description: Wait up to this many seconds until that node's DA-included height has reached its submitted height.
+    type: float
+    version_added: 1.5.0
 """
 
 EXAMPLES = r"""
@@ -95,6 +99,11 @@ submission:
   description: The C(height) that was waited for, the height that was C(submitted), and whether the wait is C(done).
   returned: if O(submission_timeout) is set
   type: dict
+inclusion:
+  description: The submitted C(height) that was waited for, and whether the wait is C(done).
+  returned: if O(inclusion_timeout) is set and the node responds
+  type: dict
+  version_added: 1.5.0
 """
 
 import base64
@@ -104,7 +113,13 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._facts.da import probe_member, probe_unprivileged, read_da_status, wait_for_submission
+from ..module_utils._facts.da import (
+    probe_member,
+    probe_unprivileged,
+    read_da_status,
+    wait_for_inclusion,
+    wait_for_submission,
+)
 from ..module_utils._node.da_client import OK, DaSettings
 from ..module_utils._node.rpc import RpcError
 
@@ -120,8 +135,9 @@ def main() -> None:
             "test_size": {"type": "bool", "default": False},
             "rpc_address": {"type": "str"},
             "submission_timeout": {"type": "float"},
+            "inclusion_timeout": {"type": "float"},
         },
-        required_by={"submission_timeout": "rpc_address"},
+        required_by={"submission_timeout": "rpc_address", "inclusion_timeout": "rpc_address"},
         supports_check_mode=True,
     )
     params = module.params
@@ -138,6 +154,9 @@ def main() -> None:
             result["current_access"] = probe_member(params["unit"])
     if params["rpc_address"]:
         with contextlib.suppress(RpcError):  # other checks report a node that does not respond
+            if params["inclusion_timeout"] is not None:
+                wait = wait_for_inclusion(params["rpc_address"], params["inclusion_timeout"])
+                result["inclusion"] = {"height": wait.goal, "done": not wait.lag}
             result["progress"] = read_da_status(params["rpc_address"], None, measures=params["mode"] == "single")
     module.exit_json(changed=False, **result)
 

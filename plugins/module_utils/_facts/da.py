@@ -106,8 +106,16 @@ def wait_for_submission(rpc_address: str, timeout: float, clock: Clock = SYSTEM_
     return {"done": wait_until(poll, bool, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock).ok, **seen}
 
 
-def wait_for_inclusion(rpc_address: str, timeout: float, clock: Clock = SYSTEM_CLOCK) -> tuple[int, int]:
-    """Wait until the node has seen included what is submitted now. Return by how much it has advanced, and its lag."""
+class InclusionWait(t.NamedTuple):
+    """By how many blocks the DA-included height has ``advanced``, and its ``lag`` behind the height ``goal``."""
+
+    advanced: int
+    lag: int
+    goal: int
+
+
+def wait_for_inclusion(rpc_address: str, timeout: float, clock: Clock = SYSTEM_CLOCK) -> InclusionWait:
+    """Wait until the node has seen included what is submitted now."""
     node = NodeClient(rpc_address, timeout=_NODE_TIMEOUT_S)
     first, goal = included_height(node), submitted_height(node)
     last = wait_until(
@@ -117,4 +125,4 @@ def wait_for_inclusion(rpc_address: str, timeout: float, clock: Clock = SYSTEM_C
         interval=_POLL_INTERVAL_S,
         clock=clock,
     ).last
-    return last - first, max(goal - last, 0)
+    return InclusionWait(last - first, max(goal - last, 0), goal)

@@ -22,6 +22,7 @@ from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
+from .._system.paths import raft_firewall_name
 from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
@@ -118,6 +119,11 @@ def _find_outdated_client(member: Member, run: Runner) -> tuple[Client, str] | N
         client = Client(peers.client_unit, member.execution_url("eth_url"))
         return client, "its execution client's peers have changed"
     return None
+
+
+def restore_raft_firewall(member: Member, run: Runner = _run) -> None:
+    """Load the rules that their timer has removed from a full node. Without a Raft firewall, the unit is missing."""
+    run(["systemctl", "start", "--", f"{raft_firewall_name(member.unit)}.service"])
 
 
 def restart_if_needed(

@@ -216,7 +216,7 @@ def join_cluster(member: Member, check: bool) -> StateResult:
     """Start and enable the node as a member, and wait until it is in sync with the others."""
     from .._member.readiness import require_ready
     from .da_start import record_start_height
-    from .restart import restart_if_needed
+    from .restart import restart_if_needed, restore_raft_firewall
     from .store_link import link_store
 
     change = _switch_to_raft(member, check)
@@ -235,6 +235,8 @@ def join_cluster(member: Member, check: bool) -> StateResult:
         changes += _reload_systemd(member, check, changed=False)
     if not check:
         record_start_height(member)
+    if change.changed:
+        restore_raft_firewall(member)
     result = restart_if_needed(member, check=check)
     changes += [f"restart {member.service}: {result.reason}"] if result.changed else []
     linked = link_store(member, check=check)
@@ -321,7 +323,7 @@ def wait_for_da(member: Member, _check: bool) -> StateResult:
     """Fail unless the DA-included height catches up or advances."""
     from .._facts.da import wait_for_inclusion
 
-    advanced, lag = wait_for_inclusion(member.profile["rpc_address"], member.timeout)
+    advanced, lag, _goal = wait_for_inclusion(member.profile["rpc_address"], member.timeout)
     if lag and not advanced:
         raise HaError(
             f"The DA-included height of {member.name} is still frozen, {lag} blocks behind. Its DA node may no longer "

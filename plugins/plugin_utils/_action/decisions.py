@@ -36,8 +36,14 @@ from .._operations.repair import check_repair
 from .._operations.restart import require_da_access, restart_order, restart_report, restart_scope
 from .._operations.resume import check_resume
 from .._operations.revert import plan_revert, report_revert
-from .._operations.rollback import check_rollback, rollback_warnings
-from .._operations.rollback_da import plan_repair_before_rollback, plan_transfer_before_rollback, require_repaired
+from .._operations.rollback import check_rollback
+from .._operations.rollback_catch_up import evaluate_catch_up
+from .._operations.rollback_da import (
+    plan_repair_before_rollback,
+    plan_transfer_before_rollback,
+    require_repaired,
+    rollback_warnings,
+)
 from .._operations.uninstall import check_uninstall, plan_removal
 from .._operations.upgrade import plan_upgrade
 from .._plan.approval import check_start, plan_run
@@ -110,6 +116,7 @@ _DECLARED = (
     Decision(choose_reference, [Result.DISCOVERY_SELF]),
     Decision(cutover_outcome, [Result.DISCOVERY_CHAIN, Result.RAFT_BOOTSTRAP_HANDOVER]),
     Decision(describe_chain, [Result.DISCOVERY_SELF]),
+    Decision(evaluate_catch_up, [Result.ROLLBACK_CHECK, Result.ROLLBACK_FOLLOWING, Result.ROLLBACK_SYNCED]),
     Decision(evaluate_inspection, [Result.PLAN_MEMBER], uses=[*_CLIENT_PATH, Result.CLIENTS_INSPECTED]),
     Decision(measure_drill, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_CURRENT, Result.DRILL_AFTER]),
     Decision(plan_removal, [Result.DISCOVERY_CHAIN]),
@@ -186,7 +193,13 @@ _DECLARED = (
     Decision(
         summarize_run,
         [Result.VERIFICATION_HEALTH],
-        uses=[*_DESIRED_CONFIG, *_CLIENT_PATH, Result.PREFLIGHT_RESULT, Result.ADOPT_CONNECTED],
+        uses=[
+            *_DESIRED_CONFIG,
+            *_CLIENT_PATH,
+            Result.PREFLIGHT_RESULT,
+            Result.ADOPT_CONNECTED,
+            Result.ROLLBACK_INCLUDED,
+        ],
         config_from=Result.VERIFICATION_HEALTH,
     ),
     Decision(verify_cluster, [Result.VERIFICATION_STATUS], uses=[Result.RESTART_SCOPE]),

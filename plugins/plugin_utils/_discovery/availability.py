@@ -9,7 +9,7 @@ The quorum is that of the Raft membership, which is fixed when the cluster is cr
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 
 from ...module_utils._node.quorum import quorum
@@ -17,11 +17,13 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._findings.typed_command import typed_command
-from .._health.in_sync import REPLACE_HINT
+from .._health.in_sync import ADDRESS_HINT, REPLACE_HINT
 from .._run.actions import Absence, select_actions
 from .._run.chain import ChainFacts
-from .._run.maintenance import in_maintenance, refusal
+from .._run.maintenance import in_maintenance
 from .._run.members import Host
+from .._run.prerequisites import advise, maintenance_error
+from .._run.results import failure_of
 from .._run.run import Run, cluster_suffix
 
 
@@ -61,13 +63,23 @@ def tolerated_members(
     if needs_spare and size - len(unread) <= quorum(size):
         raise HaError(
             f"Some members could not be queried: {reasons}. {describe_quorum(size, size - len(unread))} Nothing was "
-            f"changed. Bring back {', '.join(unread)} and run the same command again. {REPLACE_HINT}"
+            f"changed. {advise_on_unread(run, unread)}"
         )
     if run.sequencer in unread:
         raise HaError(
             f"Some members could not be queried: {reasons}. Nothing was changed. {describe_missing_reference(run)}"
         )
     return list(unread)
+
+
+def advise_on_unread(run: Run, names: Collection[str]) -> str:
+    """Return the remedy for members that could not be queried, or are blank. A host that answers SSH is not lost."""
+    failures = [failure_of(run.results.discovered[name]) for name in names]
+    if all(failure and not failure.is_unreachable for failure in failures):
+        return "Fix this and run the same command again."
+    has_cluster = any(profile["mode"] == Mode.RAFT for profile in run.profiles.values())
+    hints = f" {ADDRESS_HINT} {REPLACE_HINT}" if has_cluster else ""
+    return f"Bring back {', '.join(names)} and run the same command again.{hints}"
 
 
 def describe_missing_reference(run: Run) -> str:
@@ -89,7 +101,7 @@ def require_membership(
     action = min(select_actions(stages, lambda action: action.needs_membership), default=None)
     if action is None or not differences:
         return
-    remedy = f"To change the members to those of the inventory, run {typed_command()}"
+    remedy = f"To change the members to those of the inventory, run {advise(run, 'migrate')}"
     if missing:
         size, names = _cluster_size(hosts), ", ".join(missing)
         remedy = f"Put {names} back into the inventory, even if the host is down."
@@ -158,8 +170,13 @@ def check_maintenance(run: Run, stages: AbstractSet[str], chain: ChainFacts) -> 
         size, available = len(run.names), len(run.names) - len(chain["down"])
         needs_spare = select_actions(stages, lambda action: action.in_maintenance is Absence.IF_SPARE)
         if needs_spare and available <= quorum(size):
-            raise refusal(run, describe_quorum(size, available))
-    is_rollback = "rollback" in stages and not run.settings.get("evnode_rollback_trust")
-    is_rebuilt = "rebuild" in stages and run.settings.get("evnode_rebuild") in names
-    if is_rollback or is_rebuilt or select_actions(stages, lambda action: action.in_maintenance is Absence.REFUSED):
-        raise refusal(run, "This run needs that member.")
+            raise maintenance_error(run, describe_quorum(size, available))
+    needed = []
+    if select_actions(stages, lambda action: action.in_maintenance is Absence.REFUSED):
+        needed = names
+    elif "rebuild" in stages:
+        needed = [name for name in names if name == run.settings.get("evnode_rebuild")]
+    elif "rollback" in stages and not run.settings.get("evnode_rollback_trust"):
+        needed = [name for name in names if name not in chain["unread"]]  # it can do without an unreachable one
+    if needed:
+        raise maintenance_error(run, "This run needs that member.", needed[0])

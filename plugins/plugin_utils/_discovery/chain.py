@@ -20,16 +20,16 @@ from ...module_utils._types.profile import EmptyProfile, Profile
 from .._config.secret_files import root_paths, secret_files, sources
 from .._findings.typed_command import typed_command
 from .._health import table as _status_table
-from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
 from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
 from .._run import members as _members
 from .._run.actions import ACTIONS, Absence, select_actions
 from .._run.addresses import host_and_port
 from .._run.chain import ChainFacts, ChainState, Cluster, Endpoint, OutdatedSequencer
+from .._run.cluster_end import ALONE, find_cluster_end, is_full_node_of_own_cluster
 from .._run.connection_errors import is_sudo_error
-from .._run.halt import refuse_during_halt
 from .._run.members import Host, hosts_from
+from .._run.prerequisites import refuse_during_halt
 from .._run.registered import Result
 from .._run.request import PREPARE, STAGES
 from .._run.results import unreadable
@@ -59,12 +59,12 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     profile = profiles.get(sequencer)
     modes = {name: host.mode for name, host in hosts.items()}
     refuse_during_halt(run, stages)
-    state, outdated = _find_state(hosts, sequencer, stages)
+    state, outdated = _find_state(run, hosts, stages)
     _refuse_wrong_access(run, stages, hosts, unread)
     _refuse_wiped_sequencer(run, stages, hosts)
     down = _availability.tolerated_members(run, stages, hosts, unread)
     if not down:
-        _refuse_unread_members(run, stages, unread, hosts)
+        _refuse_unread_members(run, stages, unread)
     elif state == "committed" and all(mode == Mode.RAFT for name, mode in modes.items() if name not in down):
         state = "cluster"
     _refuse_without_cluster(run, stages, state)
@@ -98,7 +98,8 @@ def _starts_members_first(run: Run, stages: AbstractSet[str], hosts: Mapping[str
     if "repair" in stages and chain["state"] == "single":
         return False
     # If the sequencer host disagrees with the members, the operator has to decide which side is right.
-    is_stopped = not chain["outdated"] and not all(host.is_running for host in members)
+    has_left = any(host.is_member and host.mode == Mode.FOLLOWER for host in hosts.values()) and bool(members)
+    is_stopped = not chain["outdated"] and (has_left or not all(host.is_running for host in members))
     if "repair" in stages:
         return is_stopped
     return bool(members and chain["unread"]) or (is_stopped and bool(run.settings.get("evnode_approved_plan")))
@@ -111,28 +112,32 @@ def _limit_repair(run: Run, hosts: Mapping[str, Host], chain: ChainFacts) -> Non
         chain["cluster"] = cluster(run, max(host.cluster for host in hosts.values()))
         others = [name for name, host in hosts.items() if host.mode in (Mode.ABSENT, Mode.RAFT, Mode.LOST)]
         chain["down"] = sorted({*chain["down"], *others})
-    elif chain["down"]:
+        return
+    # Only a rebuild can bring such a member back.
+    chain["down"] = sorted({*chain["down"], *(name for name, host in hosts.items() if host.rejoins_after == "rebuild")})
+    if chain["down"]:
         # The quorum may need every running node.
-        chain["starting"] = [name for name in chain["starting"] if not hosts[name].is_running]
+        chain["starting"] = [
+            name for name in chain["starting"] if not hosts[name].is_running and name not in chain["down"]
+        ]
 
 
 def _find_state(
-    hosts: Mapping[str, Host], sequencer: str, stages: AbstractSet[str]
+    run: Run, hosts: Mapping[str, Host], stages: AbstractSet[str]
 ) -> tuple[ChainState, OutdatedSequencer | None]:
     """Return the state that the hosts' modes show, and why the sequencer's host cannot be trusted, if so."""
-    modes = {name: host.mode for name, host in hosts.items()}
-    outdated = _members.find_outdated_sequencer(hosts, sequencer)
-    state: ChainState = "unknown" if outdated else _members.migration_state(modes, sequencer or None)
-    if state == "unknown" and _members.is_full_node_of_own_cluster(hosts, sequencer):
-        state = "committed"
-        if stages & {"rebuild", "rollback"}:
-            outdated = None  # either leaves this host as a full node if it is interrupted
-        elif outdated:
-            outdated = {
-                "finding": f"If a rebuild of {sequencer} or a rollback was interrupted, run it again.",
-                "remedy": f"Otherwise: {outdated['finding']} {outdated['remedy']}",
-            }
-    return state, outdated
+    sequencer = run.sequencer
+    if outdated := _members.find_outdated_sequencer(hosts, sequencer):
+        return "unknown", outdated
+    is_forced = "rollback" in stages and bool(run.settings.get("evnode_rollback_trust"))
+    # A run that reads the hosts again has made the change itself.
+    if not is_forced and not run.chain and hosts.get(sequencer, Host()).mode not in ALONE:
+        end = find_cluster_end(hosts, run.ids)
+        if end:
+            return "unknown", end.describe()
+    if is_full_node_of_own_cluster(hosts, sequencer, is_forced=is_forced):
+        return "committed", None  # an interrupted rebuild or rollback has left it so
+    return _members.migration_state({name: host.mode for name, host in hosts.items()}, sequencer or None), None
 
 
 def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: ChainState) -> ChainFacts:
@@ -159,6 +164,7 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
         "lacks_quorum": len([host for host in hosts.values() if host.is_running]) < quorum(len(run.names)),
         "hosts_without_config": [name for name, mode in modes.items() if mode == Mode.LOST],
         "missing": [],
+        "readdressed": [],
         "membership_differences": [],
         "raft_members": [],
         "waiting": [],
@@ -184,7 +190,9 @@ def _compare_membership(run: Run, stages: AbstractSet[str], hosts: Mapping[str, 
     diff = _members.compare_membership(hosts, sequencer, running["members"], wiped)
     by_mode = _members.group_by_mode(hosts, sequencer, running["members"])
     chain.update({"raft_members": by_mode.raft_members, "waiting": by_mode.waiting, "away": by_mode.away})
-    chain.update({"membership_differences": diff.differences, "missing": diff.left_out})
+    chain.update(
+        {"membership_differences": diff.differences, "missing": diff.left_out, "readdressed": diff.readdressed}
+    )
     _availability.require_membership(run, stages, hosts, diff.left_out, " ".join(diff.differences))
     # A plan alone shows what a run without tags would do.
     prepares = "repair" not in stages and (chain["changes"] or (bool(stages) and stages <= {"preflight", "plan"}))
@@ -353,20 +361,17 @@ def _refuse_wrong_access(
         )
 
 
-def _refuse_unread_members(
-    run: Run, stages: AbstractSet[str], unread: Mapping[str, str], hosts: Mapping[str, Host]
-) -> None:
+def _refuse_unread_members(run: Run, stages: AbstractSet[str], unread: Mapping[str, str]) -> None:
     # Preflight has a result for each such member, and status and rollback work without it. If the chain is read again
     # within a run, the run continues with the members that could be read.
     unchecked = select_actions(stages, lambda action: action.unreachable is Absence.UNCHECKED)
     if run.chain or "preflight" in stages or unchecked:
         return
     if unread:
-        reasons = "; ".join(f"{name}: {reason}" for name, reason in unread.items())
-        hint = f" {REPLACE_HINT}" if any(host.mode == Mode.RAFT for host in hosts.values()) else ""
+        reasons = "; ".join(f"{name}: {reason.rstrip('.')}" for name, reason in unread.items())
         raise HaError(
-            f"Some members could not be queried: {reasons}. Fix this and run the same command again. Nothing was "
-            f"changed.{hint}"
+            f"Some members could not be queried: {reasons}. Nothing was changed. "
+            f"{_availability.advise_on_unread(run, unread)}"
         )
 
 

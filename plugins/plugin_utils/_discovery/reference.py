@@ -56,7 +56,7 @@ def _find_stand_in(run: Run, hosts: Mapping[str, Host]) -> Reference | None:
     if not needs_stand_in(host, is_wiped=run.settings.get("evnode_wiped") == listed):
         return None
     records = {name: on_disk["original"] for name, on_disk in readings_of(run).items() if on_disk["original"]}
-    names = list_stand_ins(hosts, records, listed)
+    names = list_stand_ins(hosts, run.ids, records, listed)
     if not names:
         return None
     reason = "could not be queried" if host.mode is None else "is not set up as a member"

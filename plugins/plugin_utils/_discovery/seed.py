@@ -13,9 +13,11 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._findings.typed_command import typed_command
+from .._health.remedies import advise_on_rebuild
 from .._plan.plan import chosen_seed, pruned_height
-from .._run.chain import ChainFacts, ChainState, Seed
+from .._run.chain import ChainFacts, Seed
 from .._run.members import Host
+from .._run.prerequisites import advise
 from .._run.run import Run
 
 
@@ -23,7 +25,7 @@ def choose_seed(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], c
     """Record in ``chain`` how new members get the chain data, and from which member."""
     earlier, profile = run.find_chain(), run.profiles.get(run.sequencer)
     if "rebuild" in stages:
-        member, seed, source = _rebuild(run, chain["state"], hosts)
+        member, seed, source = _rebuild(run, chain, hosts)
         chain.update({"state": "replace", "joining": [member], "seed": seed, "seed_from": source})
     # Chosen once in a run: the chain may grow beyond the limit meanwhile.
     if earlier:
@@ -32,7 +34,7 @@ def choose_seed(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], c
     chain["seed"] = chain["seed"] or _seed(run, chain, profile)
 
 
-def _rebuild(run: Run, state: ChainState, hosts: Mapping[str, Host]) -> tuple[str, Seed, str]:
+def _rebuild(run: Run, chain: ChainFacts, hosts: Mapping[str, Host]) -> tuple[str, Seed, str]:
     """Return the member to rebuild, its seed method and its source. A copy stops its source, so it is opt-in."""
     member = str(run.settings.get("evnode_rebuild"))
     # An interrupted rebuild has left the member in the mode of a full node.
@@ -41,12 +43,16 @@ def _rebuild(run: Run, state: ChainState, hosts: Mapping[str, Host]) -> tuple[st
         for name, host in hosts.items()
         if host.mode != Mode.RAFT and (name, host.mode) != (member, Mode.FOLLOWER)
     ]
-    if state == "unknown":
+    if chain["outdated"]:
+        raise HaError(f"{chain['outdated']['finding']} {chain['outdated']['remedy']} Nothing was changed.")
+    if chain["state"] == "unknown":
         outside.append(f"{run.sequencer} is not known to be one of its members")
     if outside:
+        unfinished = [name for name, host in hosts.items() if host.rejoins_after == "rebuild" and name != member]
+        remedy = advise_on_rebuild(run, unfinished[0]) if unfinished else f"First run {advise(run, 'repair')}"
         raise HaError(
             f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "
-            f"Finish an interrupted rebuild first, or run {typed_command('repair')}"
+            f"{remedy}"
         )
     chosen = str(run.settings.get("evnode_seed_from") or "")
     others = [name for name in hosts if name != member]

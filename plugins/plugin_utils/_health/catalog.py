@@ -80,8 +80,11 @@ MAINTENANCE = _declare("maintenance", DEGRADED)
 """A member is [stopped for maintenance](../operate/upgrade.md#maintenance)"""
 NO_SUDO = _declare("no-sudo", DEGRADED, NOTICE)
 """Ansible cannot become root on a host, so its state is unknown"""
-DISK_FULL = _declare("disk-full", DEGRADED)
-"""The disk of a block store has under 2 GiB and under 5 % free"""
+ADDRESS_CHANGED = _declare("address-changed", DEGRADED)
+"""A member's host [no longer has its address](../operate/members.md#change-a-members-address) in the cluster"""
+DISK_FULL = _declare("disk-full", DEGRADED, NOTICE)
+"""The disk of a block store has under 2 GiB and under 5 % free, or Ansible has no space to run a module. Only a notice
+on a host that is not a member"""
 PRUNING_TOO_SHORT = _declare("pruning-too-short", DEGRADED)
 """The members [keep too few blocks](../migrate/large-chains.md#blocks-to-keep), so a restart can fail"""
 ABANDONED_BLOCK = _declare("abandoned-block", DEGRADED, DOWN, NOTICE)

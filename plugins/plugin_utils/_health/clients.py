@@ -21,7 +21,7 @@ from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.addresses import host_and_port
 from .._run.run import Run
-from .._run.running_nodes import instrumentation_ports
+from .._run.running_nodes import instrumentation_ports, list_moved
 from . import catalog
 from .installed import lacks_proxy
 
@@ -35,9 +35,11 @@ def peers_of(statuses: Mapping[str, Status]) -> dict[str, PeerStatus]:
 
 
 def list_running(statuses: Mapping[str, Status]) -> list[str]:
-    """A node or execution client that is down has a finding of its own, so the path to it is not reported."""
+    """A member that is down or has lost its address has a finding of its own, so the path to it is not reported."""
     return [
-        name for name, each in statuses.items() if each["height"] is not None and "execution" not in each["reasons"]
+        name
+        for name, each in statuses.items()
+        if each["height"] is not None and "execution" not in each["reasons"] and name not in list_moved(statuses)
     ]
 
 

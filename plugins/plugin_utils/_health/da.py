@@ -87,9 +87,18 @@ def check_da_health(
 
 
 def check_node(
-    name: str, status: Status, settings: Mapping[str, object], *, is_producer: bool, repairs_itself: bool
+    name: str,
+    status: Status,
+    settings: Mapping[str, object],
+    *,
+    is_producer: bool,
+    repairs_itself: bool,
+    missed: int = 0,
 ) -> Iterator[Finding]:
-    """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results."""
+    """Check a cluster member or the single sequencer. Full nodes and nodes that do not respond have no results.
+
+    ``missed``: a submitted height that this run has waited for in vain. That shows a freeze before the lag does.
+    """
     if status["height"] is None or not (status["raft"] or is_producer):
         return
     da = status["da"]
@@ -115,7 +124,7 @@ def check_node(
         yield DA_NOT_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}", message=message)
     elif is_producer:
         yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
-    if is_frozen(da, settings):
+    if is_frozen(da, settings) or da["included"] < missed:
         yield _included_behind(name, status, da, settings, repairs_itself=repairs_itself)
 
 
@@ -178,7 +187,10 @@ def _included_behind(
     see = f"See {MANUAL}#frozen-included-height"
     if not status["raft"]:
         command = None
-        remedy = f"a single sequencer does not read the DA layer, so a restart does not help. {see}"
+        remedy = (
+            "a single sequencer does not read the DA layer, so a plain restart does not help. To repair it, see "
+            f"{MANUAL}#frozen-single-sequencer"
+        )
     elif repairs_itself and (da["include_lag_s"] or math.inf) < _SELF_REPAIR_S:
         command = None
         remedy = (
@@ -225,7 +237,12 @@ def health_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     for name, status in statuses.items():
         settings = node_settings(run, status.get("profile"))
         repairs_itself = repairs_frozen_heights(run, settings)
-        for result in check_node(name, status, settings, is_producer=name == producer, repairs_itself=repairs_itself):
+        wait = (run.results.get(Result.ROLLBACK_INCLUDED, name) or {}).get("inclusion")
+        missed = wait["height"] if wait and not wait["done"] else 0
+        is_producer = name == producer
+        for result in check_node(
+            name, status, settings, is_producer=is_producer, repairs_itself=repairs_itself, missed=missed
+        ):
             if result.severity == WARN:
                 is_harmless = result.id == DA_INCLUDED_BEHIND.id and not prunes_blocks(settings)
                 severity = NOTICE if is_harmless else DEGRADED

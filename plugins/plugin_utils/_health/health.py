@@ -18,6 +18,7 @@ from .._config.pruning import check_retention
 from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, Reason, as_sentence
 from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
+from .._run.cluster_end import find_cluster_end
 from .._run.members import hosts_from
 from .._run.reference import describe_inventory_edit, find_recorded_sequencer
 from .._run.registered import Result
@@ -37,7 +38,7 @@ from .pending_limit import explain_pause
 from .production import Hosts, Production, find_other_units, production
 from .protections import protection_reasons
 from .reach import answer_reasons, build_successor_rule, port_reasons
-from .remedies import adapt_remedy
+from .remedies import adapt_remedy, read_situation
 from .run_lock import lock_reasons, unfinished_reasons
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
@@ -157,11 +158,11 @@ def read_hosts(run: Run) -> Hosts:
     for name, result in run.results.by_member(Result.VERIFICATION_HEALTH).items():
         if (result or {}).get("status"):
             statuses[name] = result["status"]
-        elif not result:
+        elif not result and not (run.results.discovered[name] or {}).get("unreachable"):
             unread[name] = UnreadableHost("an earlier task failed on it")
         else:
             # A host that discovery could not reach is skipped, to save another timeout.
-            failure = failure_of(run.results.discovered[name] if result.get("skipped") else result)
+            failure = failure_of(result if result and not result.get("skipped") else run.results.discovered[name])
             unread[name] = failure if failure and failure.reason else UnreadableHost("no answer")
     profiles = profiles_of(statuses)
     members = raft_members(run, profiles)
@@ -171,15 +172,19 @@ def read_hosts(run: Run) -> Hosts:
     hosts = hosts_from({name: profiles.get(name) for name in run.names})
     recorded = find_recorded_sequencer(hosts, run.ids, run.inventory_sequencer)
     earlier = run.results.earlier_statuses(Result.VERIFICATION_HEALTH)
-    return Hosts(statuses, earlier, unread, recorded or run.sequencer, members, recorded)
+    return Hosts(
+        statuses, earlier, unread, recorded or run.sequencer, members, recorded, find_cluster_end(hosts, run.ids)
+    )
 
 
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
-    blocks = production(hosts, typed_command("repair"))
-    problems = {name: member_problem(hosts, name) for name in blocks.members}
+    situation = read_situation(run, hosts)
+    blocks = production(hosts, can_repair=situation._replace(in_maintenance=()).can_start_quorum)
+    problems = {name: member_problem(run, hosts, name) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
-    findings = _collect_findings(run, hosts, blocks, problems)
+    situation = situation._replace(not_in_sync=[name for name in blocks.members if name not in in_sync])
+    findings = [adapt_remedy(run, situation, each) for each in _collect_findings(run, hosts, blocks, problems)]
     reasons = [finding.as_reason() for finding in findings]
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
     tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
@@ -235,7 +240,11 @@ def _collect_findings(
     # A node opens its RPC port only once it knows a leader, so that is no further finding during an outage.
     is_leaderless = catalog.NO_QUORUM.id in causes or catalog.NO_LEADER.id in causes
     # While blocks are stranded, the guards kill one leader after another.
-    consequences = (catalog.MEMBER_SILENT.id, catalog.MEMBER_STOPPED.id) if catalog.BLOCKS_STRANDED.id in causes else ()
+    consequences: Sequence[str] = ()
+    if catalog.BLOCKS_STRANDED.id in causes:
+        consequences = (catalog.MEMBER_SILENT.id, catalog.MEMBER_STOPPED.id)
+    if catalog.SPLIT_BRAIN.id in causes:
+        consequences = (catalog.NOT_JOINED.id,)  # the single sequencer, which no repair may turn into a member
     findings = [
         *blocks.findings,
         *([halt] if halt else []),
@@ -253,18 +262,21 @@ def _collect_findings(
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
     findings = list(explain_pause(run, hosts.statuses, findings))
-    findings = [adapt_remedy(run, hosts, each) for each in findings if not _follows_from_crashes(each, problems)]
+    findings = [each for each in findings if not _follows_from_member_problem(each, problems)]
     if find_other_units(hosts.statuses):
         findings = [each for each in findings if each.id in (catalog.WRONG_UNIT.id, catalog.UNKNOWN_SETTING.id)]
     return sorted(findings, key=lambda finding: list(_LABELS).index(finding.severity))
 
 
-def _follows_from_crashes(finding: Finding, problems: Mapping[str, Finding | None]) -> bool:
-    """A node that keeps crashing can exit or start between two queries of one reading."""
+def _follows_from_member_problem(finding: Finding, problems: Mapping[str, Finding | None]) -> bool:
     problem = problems.get(finding.member)
-    if not problem or problem.id not in (catalog.CRASH_LOOP.id, catalog.ABANDONED_BLOCK.id):
+    if not problem:
         return False
-    return finding.id in (catalog.DA_UNREAD.id, catalog.RESTART_PENDING.id)
+    if problem.id == catalog.ADDRESS_CHANGED.id:  # its proxy, its firewall and its files all have the old one
+        return finding.severity != DOWN and finding.id not in (problem.id, catalog.DISK_FULL.id)
+    # A node that keeps crashing can exit or start between two queries of one reading.
+    is_crashing = problem.id in (catalog.CRASH_LOOP.id, catalog.ABANDONED_BLOCK.id)
+    return is_crashing and finding.id in (catalog.DA_UNREAD.id, catalog.RESTART_PENDING.id)
 
 
 def _member_rows(run: Run, hosts: Hosts, reasons: Sequence[Reason]) -> list[StatusRow]:

@@ -15,6 +15,7 @@ from collections.abc import Collection, Mapping
 
 from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
+from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
 from .._config.pruning import prunes_blocks
 from .._findings.finding import BLOCK, OK, Finding, declare_rule
@@ -27,6 +28,7 @@ from .catalog import CHECK_JOURNAL, HealthRule
 # A block that was produced this shortly before a member was read may not have reached it yet.
 _PROPAGATION_S = 1.0
 REPLACE_HINT = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
+ADDRESS_HINT = "If the host has a new address, correct the inventory."
 _FULL_BYTES = 64 << 20
 # By the texts in which ev-node, Go and the kernel report each cause.
 _REMEDIES = (
@@ -164,10 +166,14 @@ def _finding(
     return rule(name, message, remedy, command=command)._replace(expected="a member in sync", found=found)
 
 
+def needs_copy(profile: Profile | None) -> bool:
+    return bool(profile and profile["execution"]) or prunes_blocks(settings_of(profile))
+
+
 def rebuild_command(name: str, status: Status) -> str:
     """Return the command that rebuilds a member. An EVM chain or a pruned one needs a copy, which is opt-in."""
-    is_pruned = status.get("pruned_height") or prunes_blocks(settings_of(status.get("profile")))
-    if is_pruned or status["execution"] or "execution" in status["reasons"]:
+    has_client = status["execution"] or "execution" in status["reasons"]
+    if has_client or status.get("pruned_height") or needs_copy(status.get("profile")):
         return typed_command("rebuild", evnode_rebuild=name, evnode_seed="copy")
     return typed_command("rebuild", evnode_rebuild=name)
 

@@ -14,16 +14,26 @@ from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, DEGRADED, DOWN, NOTICE, Finding
 from .._findings.typed_command import typed_command
+from .._run.cluster_end import ClusterEnd
 from .._run.connection_errors import is_sudo_error
 from .._run.maintenance import list_in_maintenance
+from .._run.members import advise_on_revived_cluster
 from .._run.results import UnreadableHost
-from .._run.running_nodes import MAX_CLOCK_OFFSET_S, block_age_s, has_recent_block, is_aggregator, profiles_of
+from .._run.running_nodes import (
+    MAX_CLOCK_OFFSET_S,
+    block_age_s,
+    has_recent_block,
+    is_aggregator,
+    list_moved,
+    profiles_of,
+)
 from . import catalog, stranded_blocks
 from .abandoned_block import find_abandoned_block
 from .in_sync import quote_last_error
 from .strays import describe_process, describe_strays, possible_producers
 
 _OUTAGE = "docs/troubleshoot/outage.md"
+QUORUM_LOST = f"{_OUTAGE}#quorum-lost"
 
 
 class Hosts(t.NamedTuple):
@@ -31,6 +41,7 @@ class Hosts(t.NamedTuple):
 
     ``earlier``: the first of two readings. ``sequencer``: the host that produces blocks without a cluster.
     ``raft_members``: see ``health.raft_members``. ``recorded_sequencer``: see ``find_recorded_sequencer``.
+    ``end``: whether a rollback has ended the newest cluster, or may have.
     """
 
     statuses: Mapping[str, Status]
@@ -39,6 +50,7 @@ class Hosts(t.NamedTuple):
     sequencer: str
     raft_members: Sequence[str]
     recorded_sequencer: str | None = None
+    end: ClusterEnd | None = None
 
     @property
     def in_maintenance(self) -> list[str]:
@@ -58,8 +70,8 @@ class Production(t.NamedTuple):
     findings: Sequence[Finding]
 
 
-def production(hosts: Hosts, repair: str) -> Production:
-    """Judge block production by the blocks themselves. ``repair``: the command that starts stopped members."""
+def production(hosts: Hosts, *, can_repair: bool) -> Production:
+    """Judge block production by the blocks themselves. ``can_repair``: whether a repair can start a quorum."""
     if units := find_other_units(hosts.statuses):
         message = f"No host has the unit in evnode_service, but they are members of a cluster with the unit {units}."
         return Production(False, None, [], [catalog.WRONG_UNIT(ALL, message, f"Set evnode_service: {units}")])
@@ -70,6 +82,8 @@ def production(hosts: Hosts, repair: str) -> Production:
     findings = [*_split_brain(hosts, alone, leaders), *_processes_outside_units(hosts.statuses, without_unit)]
     if any(entry.id == catalog.SPLIT_BRAIN.id for entry in findings):
         return Production(False, None, hosts.raft_members, findings)
+    if hosts.end and hosts.end.is_certain and not leaders:
+        hosts, members = hosts._replace(raft_members=[]), []  # those that have missed the rollback do not count
     if candidates := alone or leaders:
         # Members are not read at the same moment, so both sides of a leader change may report that they lead.
         producer = max(candidates, key=lambda name: hosts.statuses[name]["height"] or 0)
@@ -85,7 +99,8 @@ def production(hosts: Hosts, repair: str) -> Production:
     if _may_have_unseen_producer(hosts) and any(_has_recent_block(hosts, name) for name in hosts.statuses):
         message = "New blocks arrive, but none of the hosts that were read produces them."
         return Production(True, None, members, [catalog.PRODUCER_UNKNOWN(ALL, message), *findings])
-    return Production(False, None, members, [_stranded(hosts, members) or _why_stopped(hosts, repair), *findings])
+    cause = _stranded(hosts, members) or _why_stopped(hosts, can_repair=can_repair)
+    return Production(False, None, members, [cause, *findings])
 
 
 def find_other_units(statuses: Mapping[str, Status]) -> str | None:
@@ -146,13 +161,29 @@ def _split_brain(hosts: Hosts, alone: Sequence[str], leaders: Sequence[str]) -> 
         yield catalog.SPLIT_BRAIN(ALL, message, remedy)
     elif alone:
         followers = [name for name, status in hosts.statuses.items() if status["raft"]]
-        if leaders or (followers and _may_have_quorum(hosts, without=alone[0])):
+        if not leaders and not (followers and _may_have_quorum(hosts, without=alone[0])):
+            return
+        if hosts.end and hosts.end.sequencer == alone[0]:
+            members = [*followers, *_unseen_members(hosts)]
+            message = (
+                f"SPLIT BRAIN: a rollback has made {alone[0]} the single sequencer, but {', '.join(members)} may still "
+                "sign blocks as the old cluster."
+            )
+            yield catalog.SPLIT_BRAIN(ALL, message, advise_on_revived_cluster(members))
+        else:
             message = f"SPLIT BRAIN: it runs as a single sequencer next to the cluster ({', '.join(followers)})."
             remedy = (
                 f"Stop its unit immediately, then run {typed_command('preflight')} to see how to make it a member "
                 "again."
             )
             yield catalog.SPLIT_BRAIN(alone[0], message, remedy, command="preflight")
+    elif leaders and hosts.end and hosts.end.is_certain:
+        running = _running_members(hosts)
+        message = (
+            f"SPLIT BRAIN: according to {', '.join(hosts.end.witnesses)}, a rollback has ended the cluster, but "
+            f"{leaders[0]} still leads it."
+        )
+        yield catalog.SPLIT_BRAIN(ALL, message, advise_on_revived_cluster(running))
     elif len({profile["cluster"] for name, profile in profiles_of(hosts.statuses).items() if name in leaders}) > 1:
         message = f"SPLIT BRAIN: {' and '.join(leaders)} lead different clusters of this chain."
         remedy = "Stop the units of the older cluster immediately. See docs/operate/backup.md#restored-hosts"
@@ -248,7 +279,8 @@ def _stranded(hosts: Hosts, members: Sequence[str]) -> Finding | None:
 
 def _running_members(hosts: Hosts) -> list[str]:
     statuses = {name: hosts.statuses[name] for name in hosts.raft_members if name in hosts.statuses}
-    return [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != Mode.FOLLOWER]
+    active = [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != Mode.FOLLOWER]
+    return [name for name in active if name not in list_moved(statuses)]
 
 
 def _unseen_members(hosts: Hosts) -> list[str]:
@@ -269,13 +301,16 @@ def _may_have_unseen_producer(hosts: Hosts) -> bool:
     return _may_have_quorum(hosts) and (has_unknown_role or bool(_unseen_members(hosts)))
 
 
-def _why_stopped(hosts: Hosts, repair: str) -> Finding:
+def _why_stopped(hosts: Hosts, *, can_repair: bool) -> Finding:
     size, running = len(hosts.raft_members), len(_running_members(hosts))
     has_node = any(status["unit_active"] for status in hosts.statuses.values())
     if not hosts.statuses or (not has_node and (_may_have_quorum(hosts) if size else hosts.sequencer in hosts.unread)):
         is_locked_out = all(is_sudo_error(host.error) for host in hosts.unread.values())
         message = "No running node could be queried, so it is unknown whether blocks are being produced."
         return catalog.PRODUCTION_UNKNOWN(ALL, message, "" if is_locked_out else "Make the hosts reachable.")
+    if hosts.end and not hosts.end.is_certain:
+        doubt = hosts.end.describe()
+        return (catalog.NO_QUORUM if size else catalog.NO_BLOCK)(ALL, doubt["finding"], doubt["remedy"])
     if not size:
         if hosts.sequencer in hosts.unread:
             remedy = f"Bring {hosts.sequencer} back, and check its node."
@@ -287,13 +322,15 @@ def _why_stopped(hosts: Hosts, repair: str) -> Finding:
         return catalog.SEQUENCER_STOPPED(ALL, "No sequencer is running on any reachable host.", remedy)
     if running >= quorum(size):
         return catalog.NO_LEADER(ALL, f"There is no leader, although {running} of {size} members are running.")
-    message = f"Only {running} of {size} members {'is' if running == 1 else 'are'} known to run, and a quorum is "
-    command = None
-    if hosts.in_maintenance and set(hosts.statuses) <= {*_running_members(hosts), *hosts.in_maintenance}:
-        remedy = f"End the maintenance of {' or '.join(hosts.in_maintenance)}, or bring the other hosts back."
-    elif any(name in hosts.statuses for name in set(hosts.raft_members) - set(_running_members(hosts))):
-        command = "repair"
+    verb = "is" if running == 1 else "are"
+    message = f"Only {running} of {size} members {verb} known to run, and a quorum is {quorum(size)}."
+    unseen = _unseen_members(hosts)
+    if can_repair or not unseen:
+        repair = typed_command("repair")
         remedy = f"To start the stopped members and restore files that another tool has changed, run {repair}"
+        return catalog.NO_QUORUM(ALL, message, remedy, command="repair")
+    if len(unseen) >= quorum(size):
+        otherwise = f"If they are lost for good, see {QUORUM_LOST}"
     else:
-        remedy = f"Bring the other hosts back. If they are lost for good, see {_OUTAGE}#quorum-lost"
-    return catalog.NO_QUORUM(ALL, f"{message}{quorum(size)}.", remedy, command=command)
+        otherwise = "Or roll back to a reachable member, see docs/migrate/rollback.md#roll-back-to-another-member"
+    return catalog.NO_QUORUM(ALL, message, f"Bring back {', '.join(unseen)}. {otherwise}")

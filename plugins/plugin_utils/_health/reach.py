@@ -15,6 +15,7 @@ from ...module_utils._types.status import Status
 from .._findings.finding import ALL, Finding
 from .._findings.typed_command import typed_command
 from .._run.run import Run
+from .._run.running_nodes import list_moved
 from . import catalog
 from .clients import are_connected, list_running, peers_of, proxies_of
 
@@ -38,11 +39,12 @@ def _format_ports(ports: Iterable[int]) -> str:
 
 
 def list_closed_ports(statuses: Mapping[str, Status]) -> list[ClosedPort]:
-    """A member whose node is down has a finding of its own, so its ports are left out."""
+    """A member whose node is down, or that has lost its address, has a finding of its own."""
     running = {status.get("member_address"): name for name, status in statuses.items()}
     return [
         ClosedPort(source, target, failed["port"], failed["purpose"])
         for source, reach in _reaches_of(statuses).items()
+        if source not in list_moved(statuses)
         for failed in reach["failed"]
         if (target := running.get(failed["address"])) and _is_closed(failed, statuses[source], statuses[target])
     ]

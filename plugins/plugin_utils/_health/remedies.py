@@ -6,35 +6,54 @@
 
 from __future__ import annotations
 
-from ...module_utils._node.quorum import quorum
 from .._findings.finding import Finding
-from .._run.actions import ACTIONS, Absence
+from .._run.members import hosts_from
+from .._run.prerequisites import Prerequisite, Situation, advise
 from .._run.run import Run
+from .._run.running_nodes import profiles_of
 from . import catalog
+from .in_sync import needs_copy
 from .production import Hosts
 
-_NEED_EVERY_HOST = (catalog.NOT_JOINED.id, catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id)
+_NEED_EVERY_HOST = (catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id)
 """The findings that a repair leaves as they are while a host is down."""
 
 
-def adapt_remedy(run: Run, hosts: Hosts, finding: Finding) -> Finding:
+def read_situation(run: Run, hosts: Hosts) -> Situation:
+    profiles = profiles_of(hosts.statuses)
+    by_name = hosts_from({name: profiles.get(name) for name in run.names if name in profiles or name in hosts.unread})
+    halted = [name for name, status in hosts.statuses.items() if status.get("halt")]
+    return Situation(
+        by_name, profiles, run.ids, run.inventory_sequencer, len(hosts.raft_members), halted, hosts.in_maintenance
+    )
+
+
+def adapt_remedy(run: Run, situation: Situation, finding: Finding) -> Finding:
     """Return the finding with a remedy that does not send the operator into a refusal."""
     is_rebuilt = "rebuild" in run.tags.selected and finding.member == run.settings.get("evnode_rebuild")
     if is_rebuilt and finding.id == catalog.NOT_JOINED.id:  # with the options that this run had
         return finding._replace(remedy="Fix the error above and run the same command again.")
-    unreachable = [name for name, host in hosts.unread.items() if host.is_unreachable and name in hosts.raft_members]
-    if unreachable and _needs_every_host(hosts, finding, unreachable):
-        remedy = f"{finding.remedy.rstrip('.')} (that has to wait until you bring back {', '.join(unreachable)})"
-        return finding._replace(remedy=remedy)
-    return finding
-
-
-def _needs_every_host(hosts: Hosts, finding: Finding, unreachable: list[str]) -> bool:
     if finding.command is None:
-        return False
-    if finding.command == "repair":
-        return finding.id in _NEED_EVERY_HOST
-    absence = ACTIONS[finding.command].unreachable if finding.command in ACTIONS else Absence.REFUSED
-    size = len(hosts.raft_members)
-    has_spare = size - len({*unreachable, *hosts.in_maintenance}) > quorum(size)
-    return absence is Absence.REFUSED or (absence is Absence.IF_SPARE and not has_spare)
+        return finding
+    member = finding.member if finding.member in situation.hosts else ""
+    first = situation.find_prerequisite(finding.command, member)
+    if first is None and finding.command == "repair" and situation.unread and _needs_every_host(situation, finding):
+        first = Prerequisite(f"bring back {', '.join(situation.unread)}")
+    if first is None:
+        return finding
+    if first.command:
+        return finding._replace(remedy=f"First {first.step}: run {first.command}")
+    return finding._replace(remedy=f"{finding.remedy.rstrip('.')} (that has to wait until you {first.step})")
+
+
+def _needs_every_host(situation: Situation, finding: Finding) -> bool:
+    if finding.id == catalog.NOT_JOINED.id:
+        return finding.member not in situation.hosts or not situation.hosts[finding.member].is_member
+    return finding.id in _NEED_EVERY_HOST
+
+
+def advise_on_rebuild(run: Run, name: str) -> str:
+    """Return the sentence with the command that finishes an interrupted rebuild."""
+    settings = {"evnode_seed": "copy"} if needs_copy(run.profiles[name]) else {}
+    command = advise(run, "rebuild", name, evnode_rebuild=name, **settings)
+    return f"Once the other members are in sync, finish the rebuild of {name} with {command}"

@@ -16,8 +16,8 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
+from .._run.cluster_end import find_cluster_end
 from .._run.members import hosts_from
-from .._run.reference import list_rollback_witnesses
 from .._run.registered import Result
 from .._run.run import Run, cluster_suffix
 from .._run.vault import Verbatim
@@ -56,7 +56,10 @@ class StartDecision(t.NamedTuple):
 
 
 class OutageRecovery(t.TypedDict):
+    """``rejoin``: those in ``start`` that have left the cluster to catch up, and run as full nodes."""
+
     start: Verbatim[t.Sequence[str]]
+    rejoin: Verbatim[t.Sequence[str]]
     sentence: str
 
 
@@ -176,12 +179,20 @@ def _explain_start(run: Run) -> str:
 
 def recover_from_outage(run: Run) -> OutageRecovery:
     """Return the stopped members to ``start`` together, and a ``sentence`` about them."""
-    decision = choose_members_to_start(*read_reports(run))
+    hosts = hosts_from({name: run.profiles.get(name) for name in run.names})
+    reports, members = read_reports(run)
+    # Only in these states is the run's cluster the one that they have left.
+    may_rejoin = run.chain["state"] in ("committed", "cluster") and not run.chain["membership_differences"]
+    left = [each.name for each in reports if may_rejoin and each.mode == Mode.FOLLOWER and hosts[each.name].is_member]
+    reports = [each._replace(mode=Mode.RAFT, runs=False) if each.name in left else each for each in reports]
+    decision = choose_members_to_start(reports, members)
     # After a forced rollback, the members that missed it can be a quorum, and the single sequencer may be unreachable.
-    if decision.start and (witnesses := list_rollback_witnesses(hosts_from(run.profiles))):
-        decision = StartDecision((), f"according to {', '.join(witnesses)}, a rollback has ended their cluster")
+    if decision.start and (end := find_cluster_end(hosts, run.ids)):
+        verb = "has" if end.is_certain else "may have"
+        decision = StartDecision((), f"according to {', '.join(end.witnesses)}, a rollback {verb} ended their cluster")
     sentences = [f"Started {', '.join(decision.start)}{_explain_start(run)}."] if decision.start else []
     if decision.reason:
         awaited = f" Bring {decision.awaited} back first." if decision.awaited else ""
         sentences.append(f"Some members were left stopped: {decision.reason}.{awaited}")
-    return {"start": list(decision.start), "sentence": " ".join(sentences)}
+    rejoin = [name for name in decision.start if name in left]
+    return {"start": list(decision.start), "rejoin": rejoin, "sentence": " ".join(sentences)}

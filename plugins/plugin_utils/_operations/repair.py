@@ -14,6 +14,7 @@ from .._discovery.availability import describe_missing_reference
 from .._findings.typed_command import typed_command
 from .._plan.cluster_changes import find_changed_settings
 from .._run.member_states import MemberState, classify_members
+from .._run.prerequisites import advise
 from .._run.run import Run
 
 _FOR_ALL_MEMBERS = ("evnode_watch_port", "evnode_client_proxy", "evnode_proxy_ports")
@@ -50,7 +51,7 @@ def _refuse_other_members(run: Run) -> None:
     differences, missing = run.chain["membership_differences"], run.chain["missing"]
     if not differences:
         return
-    remedy = f"To change the members to those of the inventory, run {typed_command()}"
+    remedy = f"To change the members to those of the inventory, run {advise(run, 'migrate')}"
     if missing:
         remedy = f"Put {', '.join(missing)} back into the inventory, even if the host is down. {remedy}"
     raise HaError(

@@ -13,7 +13,19 @@ import typing as t
 
 from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
-from .._health.da import inclusion_lag_s, repair_start_heights
+from .._config.pruning import prunes_blocks
+from .._findings.finding import WARN, as_sentence
+from .._health.da import (
+    DA_INCLUDED_BEHIND,
+    da_readings,
+    describe_inclusion_lag,
+    inclusion_lag_s,
+    is_frozen,
+    node_settings,
+    repair_start_heights,
+)
+from .._health.da_access import MANUAL as DA_MANUAL
+from .._health.da_access import access_problem
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import find_leaders
@@ -73,3 +85,37 @@ def require_repaired(run: Run) -> Verbatim[SyncCheck]:
     else:
         return {"leader": run.sequencer}
     raise HaError(f"The rollback was not started, because {problem}. Run the same command again. {_WITHOUT_REPAIR}")
+
+
+class DaWarnings(t.TypedDict):
+    lines: t.Sequence[str]
+
+
+def rollback_warnings(run: Run) -> DaWarnings:
+    """Return warnings about the DA access of the single sequencer that a rollback will start. Never raises."""
+    name = run.sequencer
+    reading = da_readings(run, Result.ROLLBACK_DA).get(name, {})
+    access, progress = reading.get("access"), reading.get("progress")
+    problem = access_problem(
+        name,
+        access,
+        WARN,
+        consequence="After the rollback, blocks will be produced but not published",
+        where="in the single sequencer's configuration, then restart it",
+    )
+    lines = []
+    if problem:
+        lines.append(f"WARNING: {name}: [{problem.id}] {problem.message} {as_sentence(problem.remedy)}")
+    elif reading.get("msg"):
+        lines.append(f"WARNING: {name}: The single sequencer's DA access could not be checked: {reading['msg']}")
+    is_repaired = run.settings.get("evnode_repair_da")
+    settings = node_settings(run, run.find_sequencer_profile())
+    # A real run does not stop here, so it is too late for the setting. It reports the freeze at its end.
+    if progress and not is_repaired and run.variable("ansible_check_mode") and is_frozen(progress, settings):
+        remedy = f"To repair it first, add -e evnode_repair_da=true. See {DA_MANUAL}#frozen-included-height."
+        label, cost = ("WARNING", ", and will not prune later blocks") if prunes_blocks(settings) else ("NOTE", "")
+        lines.append(
+            f"{label}: {name}: [{DA_INCLUDED_BEHIND.id}] Its {describe_inclusion_lag(progress)}, and frozen. A single "
+            f"sequencer does not catch up{cost}. {remedy}"
+        )
+    return {"lines": lines}

@@ -8,14 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._system.errors import HaError
-from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._findings.typed_command import typed_command
 from .._health.in_sync import rebuild_command
-from .._run.registered import Result
 from .._run.run import Run
-from .._run.running_nodes import find_leaders
 
 
 def rollback_command(run: Run, *, target: str = "", lost: Sequence[str] = (), is_forced: bool = False) -> str:
@@ -30,32 +26,11 @@ def rollback_command(run: Run, *, target: str = "", lost: Sequence[str] = (), is
     return typed_command("rollback", **variables)
 
 
-def refuse_missing_target(run: Run) -> None:
-    """Raise HaError if the target is down. The operator has to choose another one."""
-    name, profiles = run.sequencer, run.profiles
-    members = [other for other, profile in profiles.items() if profile["mode"] == Mode.RAFT]
-    if (
-        not members
-        or run.reference["kind"] == "recorded"
-        or (name in profiles and profiles[name]["mode"] != Mode.ABSENT)
-    ):
-        return
-    reason = run.chain["unread"].get(name, "has no node").rstrip(".")
-    # Any other target may have to continue with a frozen DA-included height.
-    leaders = find_leaders(run.results.statuses(Result.ROLLBACK_STATUS))
-    advice = f", preferably the leader {leaders[0]}" if len(leaders) == 1 else ""
-    raise HaError(
-        f"Cannot roll back, because the target is down: {name} {reason}. Nothing was changed. Bring it back. If it is "
-        f"permanently lost, choose one of {', '.join(members)} as MEMBER{advice}, and run "
-        f"{rollback_command(run, target='MEMBER', lost=[name])}"
-    )
-
-
 def describe_unequal_binaries(run: Run, members: Mapping[str, Status]) -> str | None:
     """The handover compares them too, but only after leadership has moved."""
     names: dict[str, list[str]] = {}
     for name, profile in run.profiles.items():
-        if name in members and name in run.chain["raft_members"] and (checksum := profile.get("binary_sha256")):
+        if name in members and name not in run.chain["waiting"] and (checksum := profile.get("binary_sha256")):
             names.setdefault(checksum, []).append(name)
     if len(names) < 2:
         return None
@@ -82,6 +57,6 @@ def describe_avoidable_orphan(sequencer: str, members: Mapping[str, Status]) -> 
     if not orphan or not intact:
         return None
     return (
-        f"{orphan} Choose another target with -e evnode_rollback_to={intact[0]}, or run "
-        f"{rebuild_command(sequencer, members[sequencer])} first. See docs/troubleshoot/fork.md#orphaned-block."
+        f"{orphan} To keep it as the target, run {rebuild_command(sequencer, members[sequencer])} first. See "
+        "docs/troubleshoot/fork.md#orphaned-block."
     )

@@ -19,11 +19,13 @@ from .._clients.proxy import plan_proxy
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
 from .._findings.typed_command import is_job, typed_command
+from .._health.remedies import advise_on_rebuild
 from .._preflight.client import client_unit, clients
 from .._preflight.evidence import inspected_hosts, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
-from .._run.maintenance import in_maintenance, refusal
+from .._run.maintenance import in_maintenance
+from .._run.prerequisites import maintenance_error
 from .._run.registered import Result
 from .._run.rules import RULES
 from .._run.run import Run
@@ -257,7 +259,11 @@ def check_start(run: Run) -> None:
         )
     # Only here, because a run without tags has to start the other stopped members first.
     if chain["changes"] and chain["state"] != "single" and set(in_maintenance(run)) - set(chain["down"]):
-        raise refusal(run, "This run would change it, or the membership.")
+        raise maintenance_error(run, "This run would change it, or the membership.")
+    if chain["changes"] and chain["state"] == "committed":
+        for member, profile in run.profiles.items():
+            if profile.get("rejoins_after") == "rebuild" and member not in chain["down"]:
+                raise HaError(f"{member} is being rebuilt. Nothing was changed. {advise_on_rebuild(run, member)}")
     if _is_bound_by_approval(run):
         _require_approval(run)
 

@@ -52,6 +52,7 @@ class Options(t.TypedDict):
     state: ChainState
     outdated: OutdatedSequencer | None
     joining: Sequence[str]
+    readdressed: Sequence[str]
     profiles: Mapping[str, Profile]
     overrides: Mapping[str, object]
     member_overrides: Mapping[str, Mapping[str, object]]

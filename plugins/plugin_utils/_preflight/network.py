@@ -147,8 +147,8 @@ PORT_FILTERED = declare_rule(
     evidence="a TCP connection from each member to the Raft ports and the P2P port of every other member, from a "
     "privileged source port as in a handover. With `evnode_seed: copy`, new members also test `evnode_copy_port` on "
     "the source. If no node uses a port, preflight briefly listens on it. A refused connection to a Raft port on "
-    "which a member is listening counts as blocked, except from a new member: the run adds it to the Raft firewall "
-    "after preflight, and then tests that port again.",
+    "which a member is listening counts as blocked, except from a new member or address: the run adds it to the "
+    "Raft firewall after preflight, and then tests that port again.",
     remedy="open evnode_raft_port, the port after it, the P2P port and the copy port between the members in all "
     "firewalls, also for source ports below 1024",
 )
@@ -249,8 +249,8 @@ def _is_reached(evidence: Evidence, source: str, answer: PortProbe) -> bool:
     host = evidence.answering.get(answer["peer"])
     by_member = host and host["mode"] == Mode.RAFT and host["listening"].get(str(answer["port"]))
     is_raft_port = answer["port"] in (evidence.options["raft_port"], evidence.options["handover_port"])
-    # The Raft firewall refuses a new member until the run has acquired the lock. The run tests the port again then.
-    is_admitted = source not in evidence.options["joining"]
+    # The Raft firewall refuses a new address until the run has acquired the lock. The run tests the port again then.
+    is_admitted = source not in (*evidence.options["joining"], *evidence.options["readdressed"])
     return not answer.get("opened") and not (by_member and is_raft_port and is_admitted)
 
 

@@ -196,6 +196,7 @@ def preflight(run: Run) -> Preflight:
                 "state": chain["state"],
                 "outdated": chain["outdated"],
                 "joining": chain["joining"],
+                "readdressed": chain["readdressed"],
                 "profiles": run.profiles,
                 "overrides": run.settings.get("evnode_config_overrides"),
                 "member_overrides": by_member(run, "evnode_config_overrides"),

@@ -87,7 +87,8 @@ SEQUENCER_OUTDATED = declare_rule(
 
 def check_producer(evidence: Evidence) -> Iterator[Finding]:
     """Yield one result if the unit runs no node, or one with state from before the current cluster."""
-    if outdated := evidence.options["outdated"]:
+    outdated = evidence.options["outdated"]
+    if outdated and not evidence.options["unread"]:  # an unreachable host has a check of its own
         finding, remedy = outdated["finding"], outdated["remedy"]
         yield SEQUENCER_OUTDATED(
             evidence.sequencers[0], "the newest state of the chain", finding, remedy[:1].lower() + remedy[1:]

@@ -81,7 +81,7 @@ class StatusRow(t.TypedDict):
 
 
 class OutdatedSequencer(t.TypedDict):
-    """Why the state on the host in evnode_sequencer cannot be trusted, and what to do. Both are sentences."""
+    """Why a run cannot continue from the state on the sequencer host, and what to do. Both are sentences."""
 
     finding: str
     remedy: str
@@ -95,8 +95,8 @@ class ChainFacts(t.TypedDict):
     ``cluster``: the running cluster, or else the next one. ``old``: the cluster that this run dissolves because the
     inventory has other members. ``taken_out``: the Raft address of each of its members that is removed.
     ``membership_differences``: a sentence for each difference between the inventory and the Raft membership.
-    ``missing``: the node ids that the inventory lacks. ``raft_members``, ``waiting`` and ``away``: see
-    ``MembersByMode``.
+    ``missing``: the node ids that the inventory lacks. ``readdressed``: the members that have another address in it.
+    ``raft_members``, ``waiting`` and ``away``: see ``MembersByMode``.
 
     ``unread``: the error of each host that could not be read, or that is blank and counts as down. ``down``: the
     members that this run works without. ``hosts_without_config``: members whose configuration was removed.
@@ -122,6 +122,7 @@ class ChainFacts(t.TypedDict):
     lacks_quorum: bool
     hosts_without_config: t.Sequence[str]
     missing: t.Sequence[str]
+    readdressed: t.Sequence[str]
     membership_differences: t.Sequence[str]
     raft_members: t.Sequence[str]
     waiting: t.Sequence[str]

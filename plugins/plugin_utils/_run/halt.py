@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from collections.abc import Set as AbstractSet
 
 from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
@@ -15,7 +14,6 @@ from ...module_utils._system.systemd import STOPPED_STATES
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Halt
 from .._findings.typed_command import make_literal, typed_command
-from .actions import select_actions
 from .registered import Result
 from .run import Run
 
@@ -39,15 +37,6 @@ def find_chain_id(profiles: Mapping[str, Profile]) -> str:
 
 def confirmed_command(action: str, profiles: Mapping[str, Profile]) -> str:
     return typed_command(action, evnode_halt=find_chain_id(profiles))
-
-
-def refuse_during_halt(run: Run, stages: AbstractSet[str]) -> None:
-    halted = read_halts(run)
-    if halted and stages != select_actions(stages, lambda action: action.during_halt):
-        raise HaError(
-            f"The chain is halted on {', '.join(halted)}, so this run is refused. Nothing was changed. To end the "
-            f"halt, run {confirmed_command('resume', run.profiles)}"
-        )
 
 
 def require_confirmation(run: Run, action: str, consequence: str) -> None:

@@ -8,7 +8,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import Maintenance
 from .._findings.typed_command import typed_command
 from .registered import Result
@@ -29,10 +28,3 @@ def in_maintenance(run: Run) -> list[str]:
 
 def resume_command(name: str) -> str:
     return typed_command("resume", evnode_maintenance=name)
-
-
-def refusal(run: Run, reason: str) -> HaError:
-    name = in_maintenance(run)[0]
-    return HaError(
-        f"{name} is in maintenance. {reason} No member was stopped. To end the maintenance, run {resume_command(name)}"
-    )

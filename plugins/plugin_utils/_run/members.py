@@ -19,7 +19,7 @@ from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import split_address
 from ...module_utils._types.mode import Mode
-from ...module_utils._types.profile import Profile
+from ...module_utils._types.profile import Absence, Profile
 from .._findings.typed_command import typed_command
 from .chain import ChainState, MemberFacts, OutdatedSequencer
 
@@ -28,18 +28,19 @@ class MembershipDiff(t.NamedTuple):
     """Differences between the inventory and the Raft membership.
 
     ``left_out``: the node ids of members that are not in the inventory. ``differences``: a sentence for each of these,
-    and for each host that is not a member or has another Raft address.
+    and for each host that is not a member or has another Raft address. ``readdressed``: the latter.
     """
 
     left_out: list[str]
     differences: list[str]
+    readdressed: list[str]
 
 
 class MembersByMode(t.NamedTuple):
     """The members of the running cluster, grouped by mode.
 
-    ``raft_members``: hosts in Raft mode. ``waiting``: members that still run as full nodes. ``away``: the number of
-    other members, whose state is unknown.
+    ``raft_members``: those with the Raft log. ``waiting``: members that run as full nodes without it. ``away``: the
+    number of other members, whose state is unknown.
     """
 
     raft_members: list[str]
@@ -53,7 +54,7 @@ class Host(t.NamedTuple):
     ``cluster``: number of the newest cluster that it has been a member of, 0 for none. ``membership``: Raft address of
     each member of that cluster by node id. ``is_running``: whether its unit is active. ``was_handed_over``: whether it
     took part in a handover. ``leads``: whether its node leads the cluster, None if it is in none or did not answer.
-    ``rolled_back_to``: the node id of the single sequencer, if its last handover was a rollback.
+    For the other fields, see ``Standing``.
     """
 
     mode: str | None = None
@@ -63,6 +64,14 @@ class Host(t.NamedTuple):
     was_handed_over: bool = False
     leads: bool | None = None
     rolled_back_to: str | None = None
+    rolled_back_as: str | None = None
+    rejoins_after: Absence | None = None
+    lost_address: str | None = None
+
+    @property
+    def is_member(self) -> bool:
+        """Whether it has the Raft log of its cluster, and may vote with it now or after a restart in Raft mode."""
+        return self.mode == Mode.RAFT or (self.rejoins_after == "catch-up" and not self.rolled_back_as)
 
 
 def describe_differing_settings(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
@@ -123,8 +132,10 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
             "remedy": f"Stop its unit immediately to prevent double-signing. {wipe}",
         }
     size = max(len(hosts[name].membership) for name in members)
-    if host.mode == Mode.RAFT or not size or len(members) < quorum(size):
+    if host.mode in (Mode.RAFT, Mode.FOLLOWER) or not size or len(members) < quorum(size):
         return None
+    if any(host.rolled_back_as in hosts[name].membership for name in members):
+        return _describe_revived_cluster(hosts, sequencer, members, size)
     return {
         "finding": f"Possible split brain: {sequencer} is set up as the single sequencer, but "
         f"{_list_with_verb(members)} still in cluster {newest}, enough for a quorum.",
@@ -134,23 +145,27 @@ def find_outdated_sequencer(hosts: Mapping[str, Host], sequencer: str) -> Outdat
     }
 
 
+def _describe_revived_cluster(
+    hosts: Mapping[str, Host], sequencer: str, members: Sequence[str], size: int
+) -> OutdatedSequencer | None:
+    """The receipt of a forced rollback shows which side is right. Members that cannot sign only need a cleanup."""
+    running = [name for name in members if hosts[name].is_running and not hosts[name].lost_address]
+    if len(running) < quorum(size):
+        return None
+    return {
+        "finding": f"Split brain: a rollback has made {sequencer} the single sequencer, but "
+        f"{_list_with_verb(running)} still running as a quorum of the old cluster.",
+        "remedy": advise_on_revived_cluster(running),
+    }
+
+
+def advise_on_revived_cluster(members: Sequence[str]) -> str:
+    return f"Stop the unit on {', '.join(members)} immediately. Then see docs/troubleshoot/fork.md#fork."
+
+
 def _list_with_verb(names: Sequence[str]) -> str:
     """Return names with the verb that follows them."""
     return f"{', '.join(names)} {'are' if len(names) > 1 else 'is'}"
-
-
-def is_full_node_of_own_cluster(hosts: Mapping[str, Host], sequencer: str) -> bool:
-    """Return whether the sequencer's host is a full node of its own cluster, as after an interrupted rollback.
-
-    All other hosts must still be in that cluster, because one that has left may have promised to stay out.
-    """
-    host = hosts.get(sequencer, Host())
-    others = [other for name, other in hosts.items() if name != sequencer]
-    return (
-        bool(host.cluster)
-        and host.mode == Mode.FOLLOWER
-        and all(other.mode == Mode.RAFT and other.cluster == host.cluster for other in others)
-    )
 
 
 def compare_membership(
@@ -166,14 +181,15 @@ def compare_membership(
     """
     membership = dict(membership_of(hosts, sequencer))
     if not membership:
-        return MembershipDiff([], [])
-    differences = []
+        return MembershipDiff([], [], [])
+    differences, readdressed = [], []
     for member in members:
         name, node_id, address = str(member["name"]), str(member["node_id"]), str(member["raft_address"])
         raft_address = membership.pop(node_id, None)
         if raft_address is None:
             differences.append(f"{name} ({node_id}) is not a member of the cluster.")
         elif _normalize_address(raft_address) != _normalize_address(address):
+            readdressed.append(name)
             differences.append(
                 f"{name} ({node_id}) is at {raft_address} in the cluster and at {address} in the inventory."
             )
@@ -189,7 +205,7 @@ def compare_membership(
         f"{node_id} at {raft_address} is a member of the cluster but is not in the inventory."
         for node_id, raft_address in membership.items()
     ]
-    return MembershipDiff(sorted(membership), differences)
+    return MembershipDiff(sorted(membership), differences, readdressed)
 
 
 def _is_in_older_cluster(hosts: Mapping[str, Host], name: str, sequencer: str) -> bool:
@@ -213,29 +229,30 @@ def membership_of(hosts: Mapping[str, Host], sequencer: str) -> Mapping[str, str
 def group_by_mode(hosts: Mapping[str, Host], sequencer: str, members: Sequence[MemberFacts]) -> MembersByMode:
     """Group the members of the running cluster by the mode that each host reports."""
     membership = membership_of(hosts, sequencer)
+    number = hosts.get(sequencer, Host()).cluster
     raft_members = [
         name
         for name, host in hosts.items()
-        if not _is_in_older_cluster(hosts, name, sequencer)
-        # The sequencer's host may have left first, to fetch blocks that it lacked. It coordinates every rollback.
-        and (host.mode == Mode.RAFT or (name == sequencer and host.mode == Mode.FOLLOWER))
+        if (host.mode == Mode.RAFT and not _is_in_older_cluster(hosts, name, sequencer))
+        or (host.is_member and host.cluster == number)
+        or (name == sequencer and host.mode == Mode.FOLLOWER)  # it coordinates every rollback
     ]
     ids = {str(member["name"]): str(member["node_id"]) for member in members}
     waiting = [
         name
         for name, host in hosts.items()
-        if name != sequencer and host.mode == Mode.FOLLOWER and ids.get(name) in membership
+        if name not in raft_members and host.mode == Mode.FOLLOWER and ids.get(name) in membership
     ]
     return MembersByMode(raft_members, waiting, max(0, len(membership) - len(raft_members) - len(waiting)))
 
 
 def membership_change_error(hosts: Mapping[str, Host], sequencer: str, left_out: Sequence[str], total: int) -> str:
     """Return why the members of the cluster cannot be changed through a rollback to ``sequencer``, or nothing."""
-    mode = hosts.get(sequencer, Host()).mode
-    if mode != Mode.RAFT:
+    host = hosts.get(sequencer, Host())
+    if not host.is_member:
         return (
-            f"{sequencer}, the host in evnode_sequencer, is in mode {mode} and is not a member of the running cluster. "
-            "Put a member that will remain in the cluster into that group."
+            f"{sequencer}, the host in evnode_sequencer, is in mode {host.mode} and is not a member of the running "
+            "cluster. Put a member that will remain in the cluster into that group."
         )
     if len(left_out) >= quorum(total):
         return (
@@ -277,4 +294,7 @@ def _host(profile: Profile) -> Host:
         was_handed_over=bool(profile["handed_over"]),
         leads=profile["node"]["leads"],
         rolled_back_to=profile.get("rolled_back_to"),
+        rolled_back_as=profile.get("rolled_back_as"),
+        rejoins_after=profile.get("rejoins_after"),
+        lost_address=profile.get("lost_address"),
     )

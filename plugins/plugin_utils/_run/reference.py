@@ -8,12 +8,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
+from .cluster_end import ALONE, find_cluster_end
 from .members import Host
-from .run import cluster_suffix
-
-_ALONE = (Mode.SINGLE, Mode.UNMANAGED)
 
 
 def find_recorded_sequencer(hosts: Mapping[str, Host], ids: Mapping[str, str], expected: str) -> str | None:
@@ -21,26 +18,17 @@ def find_recorded_sequencer(hosts: Mapping[str, Host], ids: Mapping[str, str], e
 
     ``ids``: the node id of each host, without the suffix of the cluster.
     """
-    newest = max((host.cluster for host in hosts.values()), default=0)
-    targets = {host.rolled_back_to for host in hosts.values() if host.cluster == newest}
-    names = [name for name in hosts if f"{ids[name]}{cluster_suffix(newest)}" in targets]
-    if len(names) != 1 or expected in names or hosts[names[0]].mode not in (None, *_ALONE):
+    end = find_cluster_end(hosts, ids)
+    if not end or not end.sequencer or end.sequencer == expected or end.sequencer not in hosts:
         return None
-    own, recorded = hosts.get(expected, Host()), hosts[names[0]]
+    own, recorded = hosts.get(expected, Host()), hosts[end.sequencer]
+    targets = {hosts[name].rolled_back_to for name in end.witnesses} - {None}
+    if len(targets) > 1 or recorded.mode not in (None, *ALONE):
+        return None
     # The operator may have restored or moved the single sequencer since. A snapshot of the old one knows less.
-    if own.mode in _ALONE and not (recorded.is_running and recorded.cluster > own.cluster):
+    if own.mode in ALONE and not (recorded.is_running and recorded.cluster > own.cluster):
         return None
-    return names[0]
-
-
-def list_rollback_witnesses(hosts: Mapping[str, Host]) -> list[str]:
-    """Return the hosts with the receipt of a rollback of the newest cluster, if others are still its members.
-
-    One that has missed a cutover has the receipt of the rollback before it, with a node id of that earlier cluster.
-    """
-    newest = max((host.cluster for host in hosts.values()), default=0)
-    node_ids = {node_id for host in hosts.values() if host.cluster == newest for node_id in host.membership}
-    return [name for name, host in hosts.items() if host.rolled_back_to in node_ids]
+    return end.sequencer
 
 
 def needs_stand_in(host: Host, *, is_wiped: bool) -> bool:
@@ -51,7 +39,9 @@ def needs_stand_in(host: Host, *, is_wiped: bool) -> bool:
     return host.mode in (None, Mode.ABSENT) or (host.mode == Mode.FOLLOWER and (is_wiped or not host.cluster))
 
 
-def list_stand_ins(hosts: Mapping[str, Host], records: Mapping[str, str], absent: str) -> list[str]:
+def list_stand_ins(
+    hosts: Mapping[str, Host], ids: Mapping[str, str], records: Mapping[str, str], absent: str
+) -> list[str]:
     """Return the members that can supply settings and keys in place of ``absent``, those with a running node first.
 
     There are none if the hosts disagree about the cluster. ``records``: each host's original configuration.
@@ -60,13 +50,10 @@ def list_stand_ins(hosts: Mapping[str, Host], records: Mapping[str, str], absent
     newest = max((host.cluster for host in others.values()), default=0)
     current = {name: host for name, host in others.items() if host.cluster == newest}
     members = {name: host for name, host in current.items() if host.mode == Mode.RAFT and host.membership}
-    if not members or list_rollback_witnesses(others) or any(host.mode in _ALONE for host in current.values()):
+    if not members or find_cluster_end(hosts, ids) or any(host.mode in ALONE for host in current.values()):
         return []
     first = next(iter(members.values()))
     if any(dict(host.membership) != dict(first.membership) for host in members.values()):
-        return []
-    # A full node is being rebuilt, or has left in a rollback. That cannot have been committed beside a quorum.
-    if any(host.mode == Mode.FOLLOWER for host in current.values()) and len(members) < quorum(len(first.membership)):
         return []
     names = [name for name in members if name in records]
     if len({records[name] for name in names}) != 1:

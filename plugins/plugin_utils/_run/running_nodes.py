@@ -38,6 +38,11 @@ def profiles_of(statuses: Mapping[str, Status]) -> dict[str, Profile]:
     return {name: profile for name, status in statuses.items() if (profile := status.get("profile"))}
 
 
+def list_moved(statuses: Mapping[str, Status]) -> list[str]:
+    """Return the members whose host no longer has their Raft address."""
+    return [name for name, profile in profiles_of(statuses).items() if profile.get("lost_address")]
+
+
 def height_of(status: Status) -> int:
     """Return the height of a node, 0 if it does not respond."""
     return status["height"] or 0

@@ -147,7 +147,7 @@ argument_specs:
       evnode_rollback_trust:
         description: Forces a rollback to this member, if the other members are unreachable, keep crashing or have a
           different history, or if no store has the last committed blocks. Blocks that its store lacks are lost, and
-          their heights are signed again.
+          their heights are signed again. It is refused if a reachable host knows of another signer.
         type: str
         default: ""
       evnode_uninstall:

@@ -18,9 +18,11 @@
   evnode.sequencer_ha.run_lock:
     unit: "{{ evnode_unit }}"
     run: "{{ discovery_chain.run }}"
-    mode: "{{ (discovery_self.sequencer | default({})).mode | default(omit) }}"
+    mode: "{{ 'raft' if lock_has_rejoined else (discovery_self.sequencer | default({})).mode | default(omit) }}"
     take_over: "{{ evnode_take_over }}"
     urgent: "{{ 'rollback' in evnode_run_tags or (discovery_chain.changes and discovery_chain.lacks_quorum) }}"
+  vars:
+    lock_has_rejoined: "{{ inventory_hostname in (raft_bootstrap_recovery | default({})).rejoin | default([]) }}"
   register: lock_taken
 
 # A host may have been replaced, or its maintenance was ended by hand or while this member was down.

@@ -23,8 +23,22 @@
     name: "{{ evnode_unit }}.service"
     state: started
   register: raft_bootstrap_started
-  ignore_errors: "{{ raft_bootstrap_tries_again }}"
-  when: inventory_hostname in raft_bootstrap_recovery.start
+  ignore_errors: true # the next task fails, unless a later stage tries again
+  when: inventory_hostname in raft_bootstrap_recovery.start and inventory_hostname not in raft_bootstrap_recovery.rejoin
+
+# With ignore_errors, an unreachable host drops out without ending the stage, so the others have to notice.
+- name: Report a node that could not be started
+  ansible.builtin.fail:
+    msg: "{{ raft_bootstrap_dropped | join(', ') ~ ' became unreachable.' if raft_bootstrap_dropped else raft_bootstrap_started.msg }}"
+  vars:
+    raft_bootstrap_dropped: "{{ raft_bootstrap_recovery.start | reject('in', ansible_play_hosts) | list }}"
+  when: (raft_bootstrap_started is failed or raft_bootstrap_dropped | length > 0) and not raft_bootstrap_tries_again | bool
+
+- name: Rejoin the member that has left the cluster to catch up
+  evnode.sequencer_ha.member:
+    state: joined
+    timeout: "{{ evnode_block_timeout }}"
+  when: inventory_hostname in raft_bootstrap_recovery.rejoin
 
 - name: Report which members were started
   ansible.builtin.debug:

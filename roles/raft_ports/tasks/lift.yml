@@ -11,7 +11,9 @@
 
 # Preflight cannot tell a refusal by these rules from a refusal by another firewall.
 - name: Test the Raft port from the new members
-  when: evnode_joins and not ansible_check_mode and raft_ports_listening | length > 0
+  when:
+    - evnode_joins or inventory_hostname in discovery_chain.readdressed
+    - not ansible_check_mode and raft_ports_listening | length > 0
   block:
     - name: Connect to the running members' Raft port
       evnode.sequencer_ha.rtt_info:

@@ -7,6 +7,9 @@
     compare: "{{ 20 if rollback_can_be_refused else 0 }}" # beyond what the watch service has compared
     # A healthy leader logs each block before it stores it, and a failover takes several seconds.
     store_timeout: "{{ [[5 * evnode_node.block_time_s | default(1, true), 10] | max, 120] | min if rollback_can_be_refused else 0 }}"
+    # A new block can show that a host which takes no part is still signing.
+    grow_by: "{{ 1 if rollback_can_be_refused and (discovery_chain.away or discovery_chain.unread) else 0 }}"
+    grow_timeout: "{{ [2 * evnode_node.longest_interval_s | default(1, true) + 1, 10] | min }}"
     # Only the sequencer's own DA node can delay its first block.
     endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if evnode_is_sequencer and rollback_can_be_refused else [] }}"
   timeout: 300

@@ -41,21 +41,11 @@
     - discovery_chain.state == 'cluster'
     - hostvars[evnode_sequencer_host].rollback_status.status.leader | default(none) is false
 
-- name: Remove an abandoned block from the target's execution client
-  evnode.sequencer_ha.member:
-    state: client_repaired
-    cluster: "{{ rollback_cluster }}"
-    client: "{{ evnode_execution_client | default(omit, true) }}"
-    timeout: "{{ evnode_block_timeout }}"
-  register: rollback_repaired
-  ignore_errors: true # a planned rollback does not get here, and no other is refused for this
-  when: evnode_is_sequencer and rollback_check.behind and rollback_status.status.is_head_rejected | default(false)
-
-# Otherwise it would fetch them during the downtime.
-- name: Sync missing blocks to the sequencer's host (no downtime)
+# Otherwise the handover would fetch them during the downtime.
+- name: Sync missing blocks (no downtime)
   ansible.builtin.include_tasks:
     file: catch_up.yml
-  when: evnode_is_sequencer and rollback_check.behind and rollback_repaired is not failed
+  when: rollback_check.behind | length > 0
 
 - name: Remove a member that never joined the cluster
   evnode.sequencer_ha.member:

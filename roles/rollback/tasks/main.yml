@@ -23,3 +23,12 @@
   when: >-
     not evnode_is_sequencer or rollback_members | select('in', ansible_play_hosts)
     | map('extract', hostvars, 'rollback_awaited') | select('failed') | length == 0
+
+# It never reads the DA layer, so a block that it has not seen included by its next check stays so.
+- name: Check that the single sequencer's DA-included height advances
+  evnode.sequencer_ha.da_info:
+    inclusion_timeout: "{{ [2 * evnode_node.da_block_time_s | default(6, true) + 3, 60] | min }}"
+  timeout: 120
+  register: rollback_included
+  ignore_errors: true # the health check reports the result
+  when: evnode_is_sequencer and rollback_cause == 'requested' and rollback_outcome is defined

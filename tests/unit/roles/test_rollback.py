@@ -30,7 +30,7 @@ def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: P
 def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_written(
     tmp_path: Path, trust: str, is_complete: bool
 ) -> None:
-    check = {"behind": False, "floor": 4, "is_sequencer_complete": is_complete, "is_planned": False}
+    check = {"behind": [], "floor": 4, "is_sequencer_complete": is_complete, "is_planned": False}
     hosts, _answers = synced_members(leader="node-1", rollback_check=check, evnode_rollback_trust=trust)
     modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
     for name, variables in hosts.items():

@@ -9,13 +9,15 @@ With `run_once` or `any_errors_fatal`, Ansible fails all other hosts in spite of
 
 from __future__ import annotations
 
+import re
+
 import pytest
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
 from tests.unit.plugins.typed_facts import complete
 
-from .runs import CHECKOUT, synced_members
+from .runs import CHECKOUT, role, synced_members
 from .stub_modules import run_with_stubs
 
 UNREACHABLE = {"unreachable": True, "msg": "no route to host"}
@@ -79,3 +81,44 @@ def test_a_copy_needs_only_its_own_members(tmp_path, answer, source):
     is_needed = source == "node-2"
     run = run_with_stubs(tmp_path, [marked, after], hosts, answers, code=2 if is_needed else 0)
     assert run.shown.count("continued on") == (0 if is_needed else 3)
+
+
+@pytest.mark.parametrize("answer", [FAILED, UNREACHABLE], ids=["failed", "unreachable"])
+def test_no_client_is_installed_after_another_joiner_could_not_be_read(tmp_path, answer):
+    hosts, answers = synced_members(leader="node-1", lock_taken={})
+    hosts["node-1"]["discovery_chain"].update(state="single", joining=["node-2", "node-3"])
+    source = {"source": {"unit": "reth"}, "copied": {}}
+    answers["member_client"] = {
+        "state=read": {"node-1": source, "node-2": answer, "node-3": {"needed": True, "lacking": []}}
+    }
+    answers["decide"] = {"lines": [], "state": "healthy"}
+    after = {"debug": {"msg": "next stage on {{ inventory_hostname }}"}}
+    code = 4 if answer is UNREACHABLE else 2
+    run = run_with_stubs(tmp_path, [stage("provision", "client"), after], hosts, answers, code=code)
+    assert not run.of("member_client", "installed") and "msg: next stage on" not in run.shown
+    assert {"node-1", "node-3"} <= {call.host for call in run.of("run_lock", "absent")}
+
+
+@pytest.mark.parametrize("answer", [FAILED, UNREACHABLE], ids=["failed", "unreachable"])
+def test_no_host_starts_the_handover_after_a_failed_catch_up(tmp_path, answer):
+    checked = {"behind": ["node-1"], "floor": 4}
+    hosts, answers = synced_members(leader="node-2", rollback_check=checked, rollback_status={"status": {}})
+    answers |= {"follow_progress": answer}
+    handover = {"debug": {"msg": "handover on {{ inventory_hostname }}"}}
+    tasks = [{"block": [role("rollback", "catch_up"), handover], "ignore_unreachable": True}]
+    for variables in hosts.values():
+        variables["discovery_self"] = {"sequencer": complete(Profile, {"mode": "raft"})}
+    run = run_with_stubs(tmp_path, tasks, hosts, answers, code=2)
+    assert [call.host for call in run.of("member", "joined")] == ["node-1"]
+    assert "msg: handover on" not in run.shown and "node-1 could not fetch its missing blocks" in " ".join(
+        run.shown.split()
+    )
+
+
+def test_no_error_handling_is_a_template():
+    """The linear strategy does not render these keywords, so it takes any template for true."""
+    pattern = re.compile(
+        r"^ *(ignore_errors|ignore_unreachable|any_errors_fatal|run_once): *(?!true|false)\S", re.MULTILINE
+    )
+    paths = [*CHECKOUT.glob("roles/*/tasks/*.yml"), *CHECKOUT.glob("playbooks/**/*.yml")]
+    assert paths and not [path for path in paths if pattern.search(path.read_text(encoding="utf-8"))]

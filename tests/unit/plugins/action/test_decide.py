@@ -737,7 +737,8 @@ def test_rollback_is_refused_if_an_unreachable_member_may_be_ahead() -> None:
     assert run_decision("check_rollback", hosts, **chain)["floor"] == 6
     hosts["node-3"]["rollback_status"] = {"unreachable": True, "msg": "gone"}
     assert re.fullmatch(
-        r"Cannot roll back\..* Nothing was changed\.", run_decision("check_rollback", hosts, **chain)["msg"]
+        r"Cannot roll back\..* Nothing was changed\..* -e evnode_rollback_lost=node-3",
+        run_decision("check_rollback", hosts, **chain)["msg"],
     )
     # A cluster that this same run created has produced nothing that could be lost.
     assert run_decision("check_rollback", hosts, **chain, rollback_cause="failed_cutover")["floor"] == 6

@@ -13,10 +13,18 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.playbook import playbook_command
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import DEGRADED, DOWN, Finding
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.production import Hosts
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.remedies import adapt_remedy
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.results import UnreadableHost
-from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, UNREACHABLE, closing, cluster, member
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.members import Host
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.prerequisites import Situation
+from tests.unit.plugins.plugin_utils.health.test_health import (
+    NO_NFT,
+    UNREACHABLE,
+    closing,
+    cluster,
+    findings,
+    member,
+    stopped,
+)
 
 
 @pytest.mark.parametrize(
@@ -39,11 +47,12 @@ from tests.unit.plugins.plugin_utils.health.test_health import NO_NFT, UNREACHAB
 )
 def test_commands_that_need_the_host(size: int, down: str, reason: str, command: str | None, waits: bool) -> None:
     names = [f"node-{number + 1}" for number in range(size)]
-    hosts = Hosts({}, {}, {down: UnreadableHost("No route", is_unreachable=True)}, "node-1", names)
+    hosts = {name: Host() if name == down else Host("raft", 1, dict.fromkeys(names, "")) for name in names}
+    situation = Situation(hosts, {}, {name: name for name in names}, "node-1", size, [], [])
     finding = Finding(reason, DOWN if reason == "no-quorum" else DEGRADED, "node-2", "", "Run it", command=command)
     run: t.Any = mock.Mock(**{"tags.selected": {"status"}})
     note = f" (that has to wait until you bring back {down})" if waits else ""
-    assert adapt_remedy(run, hosts, finding).remedy == f"Run it{note}"
+    assert adapt_remedy(run, situation, finding).remedy == f"Run it{note}"
 
 
 def test_the_health_has_the_note_only_while_the_host_is_unreachable() -> None:
@@ -51,3 +60,32 @@ def test_the_health_has_the_note_only_while_the_host_is_unreachable() -> None:
     results = {**cluster(), "node-2": member("node-2", missing_protections=[problem])}
     assert "has to wait" not in " ".join(closing(results)["lines"])
     assert "has to wait until you bring back node-3" in " ".join(closing({**results, "node-3": UNREACHABLE})["lines"])
+
+
+@pytest.mark.parametrize(
+    ("error", "reason"),
+    [
+        ("it cannot write to /tmp (No space left on device)", "disk-full"),
+        ("/usr/bin/python3: not found", "unreachable"),
+    ],
+)
+def test_a_host_that_cannot_run_a_module_is_not_called_lost(error: str, reason: str) -> None:
+    result = closing({**cluster(), "node-3": {"failed": True, "msg": f"Ansible cannot run a module there: {error}"}})
+    assert findings(result) == [(reason, "node-3")]
+    assert error in result["lines"][0] and "lost" not in " ".join(result["lines"])
+
+
+@pytest.mark.parametrize(("listed", "has_command"), [("10.0.0.3", False), ("10.0.9.9", True)])
+def test_a_lost_address_is_one_finding(listed: str, has_command: bool) -> None:
+    """``listed``: its address in the cluster. The inventory has 10.0.0.3."""
+    refused = {"failed": [{"address": "10.0.0.1", "port": 5001, "purpose": "raft", "is_refused": True}]}
+    results = {
+        **cluster(),
+        "node-1": member("node-1", member_address="10.0.0.1", unit_since_s=600),
+        "node-3": stopped(
+            "node-3", crashes=9, profile={"lost_address": listed}, missing_protections=[NO_NFT], reach=refused
+        ),
+    }
+    result = closing(results)
+    assert findings(result) == [("address-changed", "node-3")]
+    assert ("ansible-playbook" in result["lines"][1]) is has_command

@@ -12,7 +12,7 @@ import pytest
 
 from tests.unit.plugins.action.test_decide import NAMES, PROFILE, discovered_hosts, run_decision
 from tests.unit.plugins.plugin_utils.health.test_da import CAN_PUBLISH, PUBLISHED
-from tests.unit.plugins.plugin_utils.health.test_health import cluster, member
+from tests.unit.plugins.plugin_utils.health.test_health import closing, cluster, member, single
 
 CHAIN = {"discovery_chain": {"sequencer": {}}}
 REJECTED = {"result": "token rejected", "node": "da:26658", "reason": "HTTP 401", "has_token": True}
@@ -55,7 +55,7 @@ def test_a_restart_is_refused_only_if_it_would_break_a_working_token(reading: t.
     ],
 )
 def test_a_rollback_only_warns(reading: t.Any, warning: str | None) -> None:
-    result = run_decision("rollback_warnings", {"node-1": {"rollback_da": reading}}, **CHAIN)
+    result = run_decision("rollback_warnings", {"node-1": {"rollback_da": reading}}, ansible_check_mode=True, **CHAIN)
     assert not result.get("failed")
     assert [warning and warning in line for line in result["lines"]] == ([True] if warning else [])
 
@@ -64,8 +64,19 @@ def test_a_rollback_only_warns(reading: t.Any, warning: str | None) -> None:
 def test_a_rollback_advises_the_repair_only_while_it_can_be_taken(is_check_mode: bool) -> None:
     reading = {"progress": {**PUBLISHED, "included": 9, "include_lag_s": 500.0}}
     hosts = {"node-1": {"rollback_da": reading}}
-    (line,) = run_decision("rollback_warnings", hosts, ansible_check_mode=is_check_mode, **CHAIN)["lines"]
-    assert ("evnode_repair_da" in line, "#frozen-single-sequencer" in line) == (is_check_mode, not is_check_mode)
+    lines = run_decision("rollback_warnings", hosts, ansible_check_mode=is_check_mode, **CHAIN)["lines"]
+    assert ["evnode_repair_da" in line for line in lines] == [True] * is_check_mode
+
+
+@pytest.mark.parametrize(
+    ("done", "included", "is_reported"), [(False, 510, True), (False, 515, False), (True, 510, False)]
+)
+def test_a_rollback_ends_with_a_freeze_that_is_too_recent_for_status(
+    done: bool, included: int, is_reported: bool
+) -> None:
+    results = single(da={**PUBLISHED, "height": 520, "submitted": 518, "included": included, "include_lag_s": 8.0})
+    waited = {"rollback_included": {"inclusion": {"height": 515, "done": done}}}
+    assert ("#frozen-single-sequencer" in " ".join(closing(results, "rollback", waited)["lines"])) is is_reported
 
 
 def before_drill(results: dict[str, t.Any], overrides: t.Any = None) -> dict[str, t.Any]:

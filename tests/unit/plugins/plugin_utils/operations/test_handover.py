@@ -13,7 +13,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.verifi
     last_block_of,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations import handover as _outcome
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback import max_height, rollback_error
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback import max_height
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback_obstacles import describe_fork
 from tests.unit.plugins.typed_facts import complete
 
 MEMBERS = ["node-1", "node-2", "node-3", "node-4", "node-5"]
@@ -79,39 +80,14 @@ def test_only_the_sequencers_host_decides_whether_it_was_committed():
     ("fields", "expected_text"),
     [
         (running(b10="h10", b11="h11"), ""),
-        ({"unreachable": True, "msg": "timed out"}, "node-4 was unreachable: timed out"),
         (running(b10="h10", b11="x11"), "node-4: block 11 has hash x11, but other members have h11"),
         (running(b10="x10", b11="h11"), "node-4: block 10 has hash x10, but the cutover recorded h10"),
     ],
 )
-def test_rollback_problems_are_found_before_anything_is_stopped(fields, expected_text):
+def test_a_fork_is_found_before_anything_is_stopped(fields, expected_text):
     live = {name: running(b10="h10", b11="h11") for name in MEMBERS} | {"node-4": fields}
-    reason = rollback_error(live, FREEZE, "node-1")
+    reason = describe_fork({name: result["status"] for name, result in live.items()}, FREEZE) or ""
     assert expected_text in reason and bool(reason) is bool(expected_text)
-
-
-def test_rollback_trust_must_be_the_future_sequencer():
-    live = {"node-1": running(), "node-2": GONE}
-    assert rollback_error(live, FREEZE, "node-1", "node-1") == ""
-    refused = rollback_error(live, FREEZE, "node-1", "node-2")
-    assert "is node-2, but a membership change rolls back to node-1" in refused
-
-
-def test_members_missing_from_the_inventory_must_not_be_a_quorum():
-    live = {name: running() for name in MEMBERS[:3]}
-    assert rollback_error(live, FREEZE, "node-1", left_out=["node-4", "node-5"]) == ""
-    del live["node-3"]
-    refused = rollback_error(live, FREEZE, "node-1", left_out=["node-3", "node-4", "node-5"])
-    assert "node-3, node-4, node-5 are lost, or missing from the inventory. They are a quorum" in refused
-
-
-@pytest.mark.parametrize(
-    ("lost", "advice"), [([], "add node-2 to evnode_rollback_lost"), (["node-5", "node-6"], "trust")]
-)
-def test_a_forced_rollback_is_suggested_only_if_a_quorum_is_gone(lost, advice):
-    live = {"node-1": running(), "node-2": GONE, "node-3": running()}
-    refused = rollback_error(live, FREEZE, "node-1", left_out=lost)
-    assert advice in refused and ("evnode_rollback_trust" in refused) == bool(lost)
 
 
 def test_highest_block_is_the_maximum_reported():

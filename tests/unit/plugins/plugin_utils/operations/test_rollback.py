@@ -47,8 +47,13 @@ def test_without_a_block_the_members_have_no_roles() -> None:
         ({"abandoned_block": {"height": 41, "error": None}}, "short", "Removed the abandoned block 41"),
         ({"healthy": False, "outcome": "aborted"}, "sentence", "To roll back to node-2 instead"),
         ({"healthy": False}, "sentence", "to-block 40"),
+        (
+            {"abandoned_block": {"height": 41, "last_height": 45, "error": None, "saved": 7, "saved_to": "/file"}},
+            "short",
+            "Removed blocks 41 to 45 from the execution client of node-1. Saved 7 transactions from there to /file",
+        ),
     ],
-    ids=["removed", "planned", "forced"],
+    ids=["removed", "planned", "forced", "several"],
 )
 def test_an_abandoned_block_is_reported(receipt: dict[str, t.Any], key: str, text: str) -> None:
     decision = decide_after_rollback(**{"abandoned_block": {"height": 41, "error": "reth panicked"}, **receipt})
@@ -99,7 +104,7 @@ def test_lagging_host_catches_up_first_if_the_cluster_is_producing(own: int, lea
     for name, height, leader in zip(NAMES, (own, 20, 20), (False, leads, False), strict=True):
         hosts[name]["rollback_status"] = {"status": {**status(height), "leader": leader}, "receipt": {}}
     decision = run_decision("check_rollback", hosts, **chain)
-    assert (decision.get("floor"), decision.get("behind")) == (20, is_behind), decision
+    assert (decision.get("floor"), decision.get("behind")) == (20, ["node-1"] if is_behind else []), decision
 
 
 def test_host_without_blocks_counts_as_lagging() -> None:
@@ -111,7 +116,7 @@ def test_host_without_blocks_counts_as_lagging() -> None:
             "receipt": {},
         }
     decision = run_decision("check_rollback", hosts, **chain)
-    assert (decision.get("floor"), decision.get("behind")) == (6, True), decision
+    assert (decision.get("floor"), decision.get("behind")) == (6, ["node-1"]), decision
 
 
 def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
@@ -121,13 +126,13 @@ def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
     for name in NAMES:
         hosts[name]["rollback_status"] = {"status": status(20), "receipt": {}, "hanging": "the DA node hangs"}
     decision = run_decision("check_rollback", hosts, rollback_cause="failed_cutover", **chain)
-    assert (decision.get("floor"), decision.get("behind")) == (20, False), decision
+    assert (decision.get("floor"), decision.get("behind")) == (20, []), decision
 
 
 Reading = dict[str, t.Any]
 UNREACHABLE: Reading = {"unreachable": True, "msg": "No route to host"}
 CANNOT_START = {"start": "invalid last app hash"}
-ACCEPTED = {"floor": 20, "behind": False, "heights_at_risk": None, "crashing": [], "is_sequencer_complete": False}
+ACCEPTED = {"floor": 20, "behind": [], "heights_at_risk": None, "crashing": [], "is_sequencer_complete": False}
 
 
 def running(height: int, logged: int | None, **more: t.Any) -> Reading:
@@ -175,8 +180,7 @@ def stranded(blocks: str, heights: str = "these heights") -> dict[str, str]:
     return {
         "refused": f"Cannot roll back. The Raft logs have {blocks}, which no member's block store has, so the single "
         f"sequencer would sign {heights} again. If the cluster is electing a leader, run the command again. Otherwise "
-        "see docs/troubleshoot/outage.md#blocks-missing-from-every-store before you pass -e "
-        "evnode_rollback_trust=node-1. Nothing was changed."
+        "see docs/troubleshoot/outage.md#blocks-missing-from-every-store. Nothing was changed."
     }
 
 
@@ -203,8 +207,7 @@ def test_rollback_is_refused_beside_a_member_that_keeps_crashing(broken: Reading
     assert check(running(20, 20, leader=True), running(20, 20, crashes=0), broken) == {
         "refused": "Cannot roll back. The node on node-3 keeps crashing, so it could not confirm the last block. Its "
         f"journal has the cause. If its data is damaged, run {typed_command('rebuild')} -e evnode_rebuild=node-3 "
-        "first. Or pass -e evnode_rollback_trust=node-1 to continue from the block store of node-1, at the risk of "
-        "losing blocks that only other members have. Nothing was changed."
+        "first. See docs/troubleshoot/outage.md#crash-loop. Nothing was changed."
     }
 
 

@@ -52,18 +52,22 @@ def test_inventory_that_matches_the_cluster_has_no_gaps():
     # Two members have missed the start: one with a store that followed, and one with a copied store.
     for modes in (["raft"] * 4, ["raft", "raft", "follower", "unmanaged"]):
         profiles = cluster_of(*MEMBERS) | {name: Host(mode) for name, mode in zip(MEMBERS[1:], modes, strict=True)}
-        assert _members.compare_membership(profiles, "node-1", listed(*MEMBERS)) == ([], [])
+        assert _members.compare_membership(profiles, "node-1", listed(*MEMBERS)) == ([], [], [])
 
 
 @pytest.mark.parametrize("profile", [Host(), Host("single")])
 def test_a_single_sequencer_is_in_no_cluster(profile):
-    assert _members.compare_membership({"node-1": profile}, "node-1", listed("node-1", "node-9")) == ([], [])
+    assert _members.compare_membership({"node-1": profile}, "node-1", listed("node-1", "node-9")) == ([], [], [])
 
 
 @pytest.mark.parametrize("address", ["[fd00::2]:5001", "[FD00:0:0::2]:5001"])
 def test_an_address_may_be_written_in_several_ways(address):
     profiles = {"node-2": Host("raft", membership={"node-2": "[fd00::2]:5001"})}
-    assert _members.compare_membership(profiles, "node-2", listed("node-2", addresses={"node-2": address})) == ([], [])
+    assert _members.compare_membership(profiles, "node-2", listed("node-2", addresses={"node-2": address})) == (
+        [],
+        [],
+        [],
+    )
 
 
 def test_differences_between_inventory_and_cluster_are_listed():
@@ -80,6 +84,7 @@ def test_differences_between_inventory_and_cluster_are_listed():
             "node-4 at 10.0.0.4:5001 is a member of the cluster but is not in the inventory.",
             "node-5 at 10.0.0.5:5001 is a member of the cluster but is not in the inventory.",
         ],
+        ["node-3"],
     )
 
 
@@ -87,7 +92,7 @@ def test_member_of_an_older_cluster_is_not_a_member_of_this_one():
     """As after a long outage of that host, during which the others have created a new cluster."""
     now = {name: Host("raft", 2, cluster_of(*MEMBERS)["node-1"].membership) for name in MEMBERS}
     gaps = _members.compare_membership({**now, "node-3": Host("raft", 1)}, "node-1", listed(*MEMBERS))
-    assert gaps == ([], ["node-3 (node-3) belongs to an older cluster, not to the running one."])
+    assert gaps == ([], ["node-3 (node-3) belongs to an older cluster, not to the running one."], [])
 
 
 def test_hosts_are_classified_by_their_role_in_the_running_cluster():

@@ -211,7 +211,7 @@ def test_a_majority_that_missed_a_forced_rollback_is_not_started(target: str | N
 def test_repair_needs_the_recorded_sequencer() -> None:
     run = Discovery("repair", hosts_with(node_1=STOPPED, node_2=LEFT, node_3=None, node_4=LEFT, node_5=LEFT))
     assert (run.reference["name"], run.chain["starting"]) == ("node-3", [])
-    assert "nor a single sequencer: node-3 was unreachable" in run.decide("check_repair")["msg"]
+    assert "Bring node-3 back" in run.decide("check_repair")["msg"]
 
 
 def test_a_sequencer_that_was_restored_since_the_rollback_is_the_inventorys() -> None:
@@ -222,10 +222,10 @@ def test_a_sequencer_that_was_restored_since_the_rollback_is_the_inventorys() ->
     )
 
 
-def test_an_interrupted_catch_up_does_not_block_the_rollback() -> None:
-    hosts = hosts_with(node_1={"mode": "follower", "membership": {}})
-    assert Discovery("rollback", hosts).chain["outdated"] is None
-    assert "or a rollback was interrupted" in Discovery("all", hosts).chain["outdated"]["finding"]
+@pytest.mark.parametrize("tag", ["rollback", "repair", "all"])
+def test_a_full_node_is_never_called_the_single_sequencer(tag: str) -> None:
+    run = Discovery(tag, hosts_with(node_1={"mode": "follower", "membership": {}}))
+    assert (run.chain["state"], run.chain["outdated"]) == ("committed", None)
 
 
 def test_repair_plans_no_migration() -> None:
