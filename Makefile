@@ -256,8 +256,12 @@ unit-integration:
 	$(BIN)/python $(PYTEST) tests/integration
 
 .PHONY: model
-model: $(VENV)/.ready ## model-check the cutover and the rollback with five members and two faults
+model: $(VENV)/.ready model-recovery ## model-check the cutover and the rollback with five members and two faults, and the advice
 	$(PYTHON) -m lab.model
+
+.PHONY: model-recovery
+model-recovery: $(VENV)/.ready ## check the decisions and the advice in every state after two faults; S='--members 5' takes options
+	$(PYTHON) -m lab.model.recovery $(S)
 
 # These need the test packages, not only those of a lab.
 conformance scenarios bench bench-clients chaos preflight-matrix: $(VENV)/.ready
