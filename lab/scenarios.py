@@ -45,9 +45,9 @@ _VARIABLES = (
 )  # fmt: skip
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
-    "toolbox", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy", "released", "evm",
-    "migrate", "settings", "setups", "copy", "servers", "power", "gates", "history", "default", "alternative",
-    "account", "refusals",
+    "advice", "toolbox", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy",
+    "released", "evm", "migrate", "settings", "setups", "copy", "servers", "power", "gates", "history", "default",
+    "alternative", "account", "refusals",
 )  # fmt: skip
 
 

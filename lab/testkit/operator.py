@@ -35,8 +35,17 @@ def run(controller: Controller, name: str, *arguments: str) -> Outcome:
 def list_commands(outcome: Outcome, before: str) -> list[list[str]]:
     """Return the arguments after the inventory of each command that follows a pattern."""
     output = outcome.log.read_text(encoding="utf-8")
-    found = re.findall(rf"{before}ansible-playbook \S+ -i \S+(.*)$", output, re.MULTILINE)
+    found = re.findall(rf"{before}ansible-playbook \S+ -i \S+((?: (?:--tags|-e) \S*[^\s,.])*)", output)
     return [shlex.split(arguments) for arguments in found]
+
+
+def follow(controller: Controller, outcome: Outcome, before: str) -> Outcome:
+    """Run the only command that the output prints after a pattern, and require that it succeeds."""
+    commands = {tuple(arguments) for arguments in list_commands(outcome, before)}
+    assert len(commands) == 1, outcome.tail()
+    result = run(controller, "followed", *commands.pop())
+    assert result.code == 0, result.tail()
+    return result
 
 
 def edit_compose_files(host: Host, outcome: Outcome, instruction: str) -> list[str]:
