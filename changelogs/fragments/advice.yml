@@ -1,6 +1,8 @@
 ---
 minor_changes:
-  - A refused rollback prints the command of one that loses no block, if there is one. It no longer suggests ``evnode_rollback_trust`` for a member that is down.
+  - >-
+    A refused rollback prints the command of one that loses no block, if there is one.
+    It no longer suggests ``evnode_rollback_trust`` for a member that is down.
   - A printed command names what must happen first, such as the end of a halt or the return of a host.
   - A forced rollback saves the transactions of the blocks that it removes from reth, and prints their heights.
   - "``da_info`` has the option ``inclusion_timeout``."

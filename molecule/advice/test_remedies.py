@@ -10,7 +10,7 @@ import time
 import pytest
 import yaml
 
-from lab import chain, fleet, machine
+from lab import chain, fleet, machine, network
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import history, host_faults, operator, power
@@ -87,7 +87,7 @@ def test_a_lagging_target_stays_in_a_quorum_that_needs_it(cluster: Settings, con
     host_faults.filter_packets(laggard, incoming=f"tcp dport {ports} reject", outgoing=f"tcp dport {ports} reject")
     machine.execute(laggard, ["systemctl", "start", cluster.layout.unit])
     wait_for_blocks(cluster, leader, 15)
-    machine.power_cut(lost)
+    network.partition(cluster, lost, [])
     named = ("-e", "evnode_rollback_to=node-3", "-e", "evnode_rollback_lost=node-1")
     refused = operator.run(controller, "rollback", "--tags", "rollback", *named)
     assert refused.code != 0 and "the quorum needs it" in refused.text, refused.tail()
@@ -97,7 +97,7 @@ def test_a_lagging_target_stays_in_a_quorum_that_needs_it(cluster: Settings, con
     operator.follow(controller, refused, "which loses no block, run ")
     assert history.mode(cluster, leader) == "single"
 
-    fleet.power_on(cluster, [lost])
+    network.heal(cluster, lost)
     operator.follow(controller, operator.run(controller, "status", "--tags", "status"), r"Run (?=.* again to clean)")
     wait_for_blocks(cluster, lost, 3)
     assert history.find_double_signing(cluster) == []

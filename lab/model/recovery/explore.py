@@ -72,7 +72,9 @@ def _forget_coordinator(world: World) -> World:
 
 def explore(size: int, budget: Budget, on_progress: Callable[[int], None] = lambda _states: None) -> Exploration:
     """Check every reachable state. The search is breadth-first, so short traces come first."""
-    level = [((f"{leader} leads",), settle(create_cluster(size, leader)), budget) for leader in ("node-1", "node-2")]
+    level: list[tuple[tuple[str, ...], World, Budget]] = [
+        ((f"{leader} leads",), settle(create_cluster(size, leader)), budget) for leader in ("node-1", "node-2")
+    ]
     budgets = {list_mirrors(world): [budget] for _trace, world, _left in level}
     checked: set[frozenset[World]] = set()
     findings: list[Finding] = []

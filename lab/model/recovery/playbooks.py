@@ -137,7 +137,7 @@ def _migrate(play: _Play) -> None:
 
 def _clean_up(world: World, names: Sequence[str]) -> World:
     world = world.start([name for name in names if world.host(name).mode == "raft"], mode="follower")
-    return world.change(names, log=0, awaits=None)
+    return world.change(names, log=0, awaits=None, is_rebuilding=False)
 
 
 def _catch_up(play: _Play, names: Sequence[str], floor: int) -> None:

@@ -42,9 +42,9 @@ def read_standing(
 
 
 def is_rebuilding(unit: str, state_dir: TrustedPath = STATE_DIR) -> bool:
-    """Return whether a rebuild has moved the member's data aside, and it has not got a new Raft log since."""
+    """Return whether a rebuild has moved the data aside, and neither a new Raft log nor a rollback has followed."""
     events = [entry.get("event") for entry in journal.read_recent(join(state_dir, unit, "journal.jsonl"))]
-    return [event for event in events if event in ("emptying", "sealed")][-1:] == ["emptying"]
+    return [event for event in events if event in ("emptying", "sealed", "cleaned")][-1:] == ["emptying"]
 
 
 def _find_absence(unit: str, state_dir: TrustedPath) -> Absence | None:

@@ -147,6 +147,8 @@ def check_config(run: Run) -> ConfigCheck:
     # A stopped node needs no restart if this run has just started it, or if it is in maintenance.
     stopped = {*(run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start", ()), *run.chain["down"]}
     current = {name: state for name, state in states.items() if name not in stopped or state["changes"]}
+    if run.chain["state"] == "regroup":
+        current = {}  # the new cluster starts every node, and restart would be refused until then
     lines += _section("Restart pending:", _pending_restarts(current))
     restarts = [
         name for name, state in current.items() if state["needs_restart"] and (state["changes"] or not _is_minor(state))

@@ -98,7 +98,7 @@ def _starts_members_first(run: Run, stages: AbstractSet[str], hosts: Mapping[str
     if "repair" in stages and chain["state"] == "single":
         return False
     # If the sequencer host disagrees with the members, the operator has to decide which side is right.
-    has_left = any(host.is_member and host.mode == Mode.FOLLOWER for host in hosts.values()) and bool(members)
+    has_left = bool(members and _members.list_catching_up(hosts))
     is_stopped = not chain["outdated"] and (has_left or not all(host.is_running for host in members))
     if "repair" in stages:
         return is_stopped
@@ -114,7 +114,7 @@ def _limit_repair(run: Run, hosts: Mapping[str, Host], chain: ChainFacts) -> Non
         chain["down"] = sorted({*chain["down"], *others})
         return
     # Only a rebuild can bring such a member back.
-    chain["down"] = sorted({*chain["down"], *(name for name, host in hosts.items() if host.rejoins_after == "rebuild")})
+    chain["down"] = sorted({*chain["down"], *(name for name, host in hosts.items() if host.needs_rebuild)})
     if chain["down"]:
         # The quorum may need every running node.
         chain["starting"] = [

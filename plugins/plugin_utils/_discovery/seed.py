@@ -48,7 +48,7 @@ def _rebuild(run: Run, chain: ChainFacts, hosts: Mapping[str, Host]) -> tuple[st
     if chain["state"] == "unknown":
         outside.append(f"{run.sequencer} is not known to be one of its members")
     if outside:
-        unfinished = [name for name, host in hosts.items() if host.rejoins_after == "rebuild" and name != member]
+        unfinished = [name for name, host in hosts.items() if host.needs_rebuild and name != member]
         remedy = advise_on_rebuild(run, unfinished[0]) if unfinished else f"First run {advise(run, 'repair')}"
         raise HaError(
             f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "

@@ -35,7 +35,7 @@ from .halt import find_halt
 from .installed import installed_reasons
 from .member import member_problem, other_hosts
 from .pending_limit import explain_pause
-from .production import Hosts, Production, find_other_units, production
+from .production import SKIPPED, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
 from .reach import answer_reasons, build_successor_rule, port_reasons
 from .remedies import adapt_remedy, read_situation
@@ -159,7 +159,7 @@ def read_hosts(run: Run) -> Hosts:
         if (result or {}).get("status"):
             statuses[name] = result["status"]
         elif not result and not (run.results.discovered[name] or {}).get("unreachable"):
-            unread[name] = UnreadableHost("an earlier task failed on it")
+            unread[name] = SKIPPED
         else:
             # A host that discovery could not reach is skipped, to save another timeout.
             failure = failure_of(result if result and not result.get("skipped") else run.results.discovered[name])

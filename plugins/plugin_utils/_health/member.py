@@ -13,6 +13,7 @@ from ...module_utils._types.mode import Mode
 from .._findings.finding import DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_disk_full, is_sudo_error
+from .._run.members import hosts_from
 from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, profiles_of
@@ -24,6 +25,7 @@ from .in_sync import (
     client_problem,
     maintenance_finding,
     not_joined,
+    rebuild_command,
     tip_before,
     why_not_in_sync,
 )
@@ -47,6 +49,10 @@ def member_problem(run: Run, hosts: Hosts, name: str) -> Finding | None:
     profile = status.get("profile")
     if profile and (address := profile.get("lost_address")):
         return _address_changed(name, address, run.addresses[name])
+    if profile and hosts_from({name: profile})[name].needs_rebuild and not (hosts.end or status.get("is_rebuilding")):
+        message = f"{name} has left the cluster in a rollback that was not completed, and has no Raft log."
+        remedy = f"To make it a member again, run {rebuild_command(name, status)}"
+        return catalog.NOT_JOINED(name, message, remedy, command="rebuild")
     return why_not_in_sync(name, status, tip_before(status, hosts.statuses, block_time_of(status.get("profile"))))
 
 

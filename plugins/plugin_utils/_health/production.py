@@ -34,6 +34,7 @@ from .strays import describe_process, describe_strays, possible_producers
 
 _OUTAGE = "docs/troubleshoot/outage.md"
 QUORUM_LOST = f"{_OUTAGE}#quorum-lost"
+SKIPPED = UnreadableHost("an earlier task failed on it")
 
 
 class Hosts(t.NamedTuple):
@@ -329,6 +330,8 @@ def _why_stopped(hosts: Hosts, *, can_repair: bool) -> Finding:
         repair = typed_command("repair")
         remedy = f"To start the stopped members and restore files that another tool has changed, run {repair}"
         return catalog.NO_QUORUM(ALL, message, remedy, command="repair")
+    if all(name in hosts.unread and not hosts.unread[name].is_unreachable for name in unseen):
+        return catalog.NO_QUORUM(ALL, message, f"Fix the errors of {', '.join(unseen)} first.")
     if len(unseen) >= quorum(size):
         otherwise = f"If they are lost for good, see {QUORUM_LOST}"
     else:

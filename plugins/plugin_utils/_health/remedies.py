@@ -13,7 +13,7 @@ from .._run.run import Run
 from .._run.running_nodes import profiles_of
 from . import catalog
 from .in_sync import needs_copy
-from .production import Hosts
+from .production import SKIPPED, Hosts
 
 _NEED_EVERY_HOST = (catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id)
 """The findings that a repair leaves as they are while a host is down."""
@@ -21,7 +21,9 @@ _NEED_EVERY_HOST = (catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id)
 
 def read_situation(run: Run, hosts: Hosts) -> Situation:
     profiles = profiles_of(hosts.statuses)
-    by_name = hosts_from({name: profiles.get(name) for name in run.names if name in profiles or name in hosts.unread})
+    # A host that this run has left out, after a failure or with --limit, does not hold up the next one.
+    down = [name for name, host in hosts.unread.items() if host != SKIPPED]
+    by_name = hosts_from({name: profiles.get(name) for name in run.names if name in profiles or name in down})
     halted = [name for name, status in hosts.statuses.items() if status.get("halt")]
     return Situation(
         by_name, profiles, run.ids, run.inventory_sequencer, len(hosts.raft_members), halted, hosts.in_maintenance
@@ -53,7 +55,7 @@ def _needs_every_host(situation: Situation, finding: Finding) -> bool:
 
 
 def advise_on_rebuild(run: Run, name: str) -> str:
-    """Return the sentence with the command that finishes an interrupted rebuild."""
+    """Return the sentence with the command that rebuilds a member, or finishes its rebuild."""
     settings = {"evnode_seed": "copy"} if needs_copy(run.profiles[name]) else {}
     command = advise(run, "rebuild", name, evnode_rebuild=name, **settings)
-    return f"Once the other members are in sync, finish the rebuild of {name} with {command}"
+    return f"Once the other members are in sync, rebuild {name} with {command}"

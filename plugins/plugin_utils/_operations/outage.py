@@ -17,7 +17,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from .._run.cluster_end import find_cluster_end
-from .._run.members import hosts_from
+from .._run.members import hosts_from, list_catching_up
 from .._run.registered import Result
 from .._run.run import Run, cluster_suffix
 from .._run.vault import Verbatim
@@ -182,8 +182,12 @@ def recover_from_outage(run: Run) -> OutageRecovery:
     hosts = hosts_from({name: run.profiles.get(name) for name in run.names})
     reports, members = read_reports(run)
     # Only in these states is the run's cluster the one that they have left.
-    may_rejoin = run.chain["state"] in ("committed", "cluster") and not run.chain["membership_differences"]
-    left = [each.name for each in reports if may_rejoin and each.mode == Mode.FOLLOWER and hosts[each.name].is_member]
+    catching_up = list_catching_up(hosts) if run.chain["state"] in ("committed", "cluster") else []
+    left = [
+        each.name
+        for each in reports
+        if each.mode == Mode.FOLLOWER and each.name in catching_up and not hosts[each.name].lost_address
+    ]
     reports = [each._replace(mode=Mode.RAFT, runs=False) if each.name in left else each for each in reports]
     decision = choose_members_to_start(reports, members)
     # After a forced rollback, the members that missed it can be a quorum, and the single sequencer may be unreachable.

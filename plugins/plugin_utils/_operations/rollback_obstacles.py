@@ -19,7 +19,7 @@ from .._health.verification import recorded_last_block
 from .._run.registered import Result
 from .._run.results import failure_of
 from .._run.run import Run
-from .._run.running_nodes import block_age_s
+from .._run.running_nodes import block_age_s, height_of
 from .rollback_survey import Survey, describe_absent_signer
 from .rollback_target import describe_avoidable_orphan, describe_unequal_binaries, rollback_command
 
@@ -50,15 +50,15 @@ def describe_absent_members(run: Run, survey: Survey) -> str | None:
     else:
         problem = "Cannot roll back."
     remedy = f"Bring back {', '.join(reasons)} and run the same command again. {ADDRESS_HINT}"
-    if failures and not any(failure.is_unreachable for failure in failures.values()):
+    has_only_errors = failures and not any(failure.is_unreachable for failure in failures.values())
+    if has_only_errors:
         remedy = "Fix this and run the same command again."
     if not survey.lacks_quorum:
         return f"{problem} Nothing was changed. {remedy}{suggest_command(run, survey, reasons)}"
     if run.lost or not reasons:
         remedy = "Bring them back, and run the rollback with all of them."
-    runbook = (
-        "" if survey.has_quorum or is_producing(run, survey) else f" If they are permanently lost, see {QUORUM_LOST}"
-    )
+    may_be_lost = not (has_only_errors or survey.has_quorum or is_producing(run, survey))
+    runbook = f" If they are permanently lost, see {QUORUM_LOST}" if may_be_lost else ""
     return (
         f"{problem} Only {len(survey.members)} of the {survey.size} members can take part. The others are a quorum, so "
         f"they may have blocks that no other member has. Nothing was changed. {remedy}{runbook}"
@@ -95,6 +95,7 @@ def find_obstacle(run: Run, survey: Survey, target: str) -> str | None:
         or describe_fork(survey.members, recorded_last_block(run, Result.ROLLBACK_STATUS))
         or (_describe_abandoned(survey) if is_planned else None)
         or _describe_stranded(survey)
+        or _describe_foreign_blocks(run, survey)
         or _describe_crash_loop(survey)
         or (None if is_planned else _describe_paused_leader(run, survey, target))
         or describe_unfit_target(run, survey, target)
@@ -131,6 +132,23 @@ def _describe_stranded(survey: Survey) -> str | None:
         f"would sign {'that height' if len(heights) == 1 else 'these heights'} again. If the cluster is electing a "
         f"leader, run the command again. Otherwise see {MANUAL}."
     )
+
+
+def _describe_foreign_blocks(run: Run, survey: Survey) -> str | None:
+    """Every block of the cluster is in the Raft log of a participant. Without a leader, these logs do not grow."""
+    participants = survey.without(run.chain["waiting"]).members.values()
+    logs = [status["logged_height"] for status in participants]
+    if not all(logs) or survey.has_quorum or len(survey.members) == survey.size:
+        return None
+    known = max(filter(None, [*logs, *map(stored_height, participants)]), default=0)
+    for name, status in survey.members.items():
+        if height_of(status) > known:
+            return (
+                f"{name} has block {height_of(status)}, but the cluster's blocks end at {known}. So an absent host has "
+                "produced blocks as a single sequencer. Bring it back. See "
+                "docs/migrate/rollback.md#single-sequencer-lost."
+            )
+    return None
 
 
 def _describe_paused_leader(run: Run, survey: Survey, target: str) -> str | None:

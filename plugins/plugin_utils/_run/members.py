@@ -71,7 +71,12 @@ class Host(t.NamedTuple):
     @property
     def is_member(self) -> bool:
         """Whether it has the Raft log of its cluster, and may vote with it now or after a restart in Raft mode."""
-        return self.mode == Mode.RAFT or (self.rejoins_after == "catch-up" and not self.rolled_back_as)
+        return self.mode == Mode.RAFT or (self.rejoins_after == "catch-up" and self.cluster > 0)
+
+    @property
+    def needs_rebuild(self) -> bool:
+        """Whether it has left its cluster and cannot return with its Raft log."""
+        return self.mode == Mode.FOLLOWER and self.cluster > 0 and self.rejoins_after != "catch-up"
 
 
 def describe_differing_settings(settings: Mapping[str, Mapping[str, object]], reference: str) -> list[str]:
@@ -166,6 +171,14 @@ def advise_on_revived_cluster(members: Sequence[str]) -> str:
 def _list_with_verb(names: Sequence[str]) -> str:
     """Return names with the verb that follows them."""
     return f"{', '.join(names)} {'are' if len(names) > 1 else 'is'}"
+
+
+def list_catching_up(hosts: Mapping[str, Host]) -> list[str]:
+    """Return the members of the newest cluster that an interrupted rollback has left as full nodes."""
+    newest = max((host.cluster for host in hosts.values()), default=0)
+    return [
+        name for name, host in hosts.items() if host.is_member and host.mode == Mode.FOLLOWER and host.cluster == newest
+    ]
 
 
 def compare_membership(

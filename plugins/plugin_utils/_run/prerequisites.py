@@ -92,7 +92,7 @@ class Situation(t.NamedTuple):
         if self.moved and (action.needs_membership or (playbook == "repair" and not self.can_start_quorum)):
             step = Prerequisite(f"give the cluster the new address of {', '.join(self.moved)}", typed_command())
             return self.find_prerequisite("migrate") or step
-        if self.moved and playbook == "migrate" and self.hosts.get(self.sequencer, Host()).rejoins_after == "rebuild":
+        if self.moved and playbook == "migrate" and self.hosts.get(self.sequencer, Host()).needs_rebuild:
             return Prerequisite(f"put another member than {self.sequencer} into evnode_sequencer")
         others = [name for name in self.not_in_sync if name != member]
         if playbook == "rebuild" and others and self.size - len(others) <= quorum(self.size):

@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths 
         (["sealed", "emptying"], True),
         (["sealed", "emptying", "emptied", "sealing"], True),
         (["emptying", "emptied", "sealing", "sealed"], False),
+        (["emptying", "emptied", "cleaned"], False),
     ],
 )
 def test_a_rebuild_lasts_until_the_member_has_a_raft_log(tmp_path, events, expected):

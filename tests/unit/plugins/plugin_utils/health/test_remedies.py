@@ -24,6 +24,7 @@ from tests.unit.plugins.plugin_utils.health.test_health import (
     findings,
     member,
     stopped,
+    waiting,
 )
 
 
@@ -89,3 +90,10 @@ def test_a_lost_address_is_one_finding(listed: str, has_command: bool) -> None:
     result = closing(results)
     assert findings(result) == [("address-changed", "node-3")]
     assert ("ansible-playbook" in result["lines"][1]) is has_command
+
+
+def test_full_disks_are_no_lost_quorum() -> None:
+    """Equal disks fill up together."""
+    full = {"failed": True, "msg": "Ansible cannot run a module there: No space left on device"}
+    result = closing({"node-1": waiting("node-1"), "node-2": full, "node-3": full})
+    assert ("disk-full", "node-2") in findings(result) and "lost" not in " ".join(result["lines"])

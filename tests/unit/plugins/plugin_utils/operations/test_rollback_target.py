@@ -73,6 +73,12 @@ def test_a_forced_rollback_can_be_repeated_after_an_interrupted_catch_up(size: i
     assert not check(hosts, readings, evnode_rollback_trust="node-1")[0]
 
 
+def test_blocks_beyond_every_raft_log_show_an_absent_single_sequencer() -> None:
+    hosts = hosts_with(3, node_2={**FULL_NODE, "rejoins_after": "rebuild"}, node_3=None)
+    readings = {"node-1": voter(20), "node-2": alone(30)}
+    assert "#single-sequencer-lost" in check(hosts, readings, evnode_rollback_lost="node-3")[0]
+
+
 def test_a_blank_host_counts_like_a_lost_one() -> None:
     """Together they are a quorum, so the survivor may lack blocks."""
     hosts, readings = (
