@@ -14,6 +14,7 @@ import yaml
 
 from lab import machine
 from lab.settings import Host
+from lab.shell import wait_for
 from lab.testkit.playbook import Controller, Outcome
 
 BEFORE_MOVE = r"Merge this into (\S+):"
@@ -46,6 +47,14 @@ def follow(controller: Controller, outcome: Outcome, before: str) -> Outcome:
     result = run(controller, "followed", *commands.pop())
     assert result.code == 0, result.tail()
     return result
+
+
+def wait_until_healthy(controller: Controller, timeout: float = 300) -> None:
+    def find_problem() -> str | None:
+        health = controller.run_status().health
+        return None if health["state"] == "healthy" else str(health["summary"])
+
+    wait_for("a healthy chain", find_problem, timeout=timeout)
 
 
 def edit_compose_files(host: Host, outcome: Outcome, instruction: str) -> list[str]:

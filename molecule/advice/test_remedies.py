@@ -12,7 +12,6 @@ import yaml
 
 from lab import chain, fleet, machine, network
 from lab.settings import Host, Settings
-from lab.shell import wait_for
 from lab.testkit import history, host_faults, operator, power
 from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
 from lab.testkit.stream import Stream
@@ -29,18 +28,10 @@ def cluster(lab: Settings, controller: Controller) -> Settings:
     """A healthy cluster that node-2 leads."""
     if any(history.mode(lab, host) != "raft" for host in lab.hosts):
         controller.run_tags("all")
-    wait_until_healthy(controller)
+    operator.wait_until_healthy(controller)
     if power.wait_for_leader(lab) != lab.hosts[1]:
         controller.run_tags("lead", "-e", "evnode_leader=node-2")
     return lab
-
-
-def wait_until_healthy(controller: Controller) -> None:
-    def find_problem() -> str | None:
-        health = controller.run_status().health
-        return None if health["state"] == "healthy" else health["summary"]
-
-    wait_for("a healthy chain", find_problem, timeout=300)
 
 
 def wait_for_blocks(lab: Settings, host: Host, count: int) -> None:
@@ -57,7 +48,7 @@ def test_a_full_root_disk_is_not_a_lost_host(cluster: Settings, controller: Cont
     stopped = operator.run(controller, "status", "--tags", "status")
     if operator.list_commands(stopped, "run "):
         operator.follow(controller, stopped, "run ")
-    wait_until_healthy(controller)
+    operator.wait_until_healthy(controller)
 
 
 def test_the_target_rejoins_after_a_failed_catch_up(cluster: Settings, controller: Controller) -> None:
@@ -72,7 +63,7 @@ def test_the_target_rejoins_after_a_failed_catch_up(cluster: Settings, controlle
     assert "split brain" not in failed.text.lower()
     assert [history.events(cluster, host).count("handover_start") for host in others] == known
     assert history.mode(cluster, target) == "raft"
-    wait_until_healthy(controller)
+    operator.wait_until_healthy(controller)
     assert "run the same command again" in failed.text
     controller.run_tags("rollback")
     assert history.find_double_signing(cluster) == []

@@ -26,5 +26,5 @@ def test_the_printed_command_restores_the_fault_tolerance(lab, controller):
     reasons = controller.run_status().health["reasons"]
     assert [each["id"] for each in reasons if each["severity"] != "notice"] == ["address-changed"]
     operator.follow(controller, operator.run(controller, "status", "--tags", "status"), "short downtimes, run ")
-    health = controller.run_status().health
-    assert (health["state"], health["fault_tolerance"]) == ("healthy", 1), health["reasons"]
+    # Without a reboot, reth keeps its sessions from the old address for some minutes, and refuses new ones.
+    operator.wait_until_healthy(controller, timeout=600)

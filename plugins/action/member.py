@@ -39,8 +39,8 @@ _MOVED = (
 _EARLIER_OPTIONS = frozenset(
     {
         "addresses", "allow_unguarded", "application_flags", "client", "environment", "fault", "files", "has_run",
-        "intake_ports", "keep_running_guard", "keep_staged", "leader_too", "members_down", "program", "program_sha256",
-        "restart_reason", "role", "run_key", "self_repair", "successor", "timeout", "watch_port",
+        "intake_ports", "keep_running_guard", "keep_staged", "leader_too", "members_down", "only_installed", "program",
+        "program_sha256", "restart_reason", "role", "run_key", "self_repair", "successor", "timeout", "watch_port",
     }
 )  # fmt: skip
 

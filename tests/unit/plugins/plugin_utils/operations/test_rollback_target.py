@@ -34,7 +34,7 @@ def check(hosts: dict[str, t.Any], readings: dict[str, t.Any], **settings: t.Any
 
 
 def alone(height: int) -> dict[str, t.Any]:
-    return status(height, raft=False, leader=None)
+    return status(height, raft=False, raft_index=None, leader=None)
 
 
 def voter(height: int, **more: t.Any) -> dict[str, t.Any]:

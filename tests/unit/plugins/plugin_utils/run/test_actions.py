@@ -22,7 +22,7 @@ SINGLE = discovered_hosts(node_1=PROFILE, node_2={"mode": "absent"}, node_3={"mo
 STATES = {
     "single": SINGLE,
     "single-1": {**SINGLE, "node-3": UNREACHABLE},
-    "committed": with_profile(cluster(3), "node-3", mode="follower"),
+    "committed": with_profile(cluster(3), "node-3", mode="follower", rejoins_after="catch-up"),
     "cluster": cluster(3),
     "3-1": cluster(3, "node-3"),
     "5-1": cluster(5, "node-3"),
