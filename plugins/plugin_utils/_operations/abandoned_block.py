@@ -20,14 +20,17 @@ def describe_removals(receipts: Mapping[str, Receipt], sequencer: str) -> list[s
     sentences = []
     for name, receipt in receipts.items():
         block = receipt.get("abandoned_block")
-        if block and not block["error"]:
+        if not block:
+            continue
+        # The sequencer builds on the last block, so the later ones are gone, whatever the command has reported.
+        if not block["error"] or name == sequencer:
             sentences.append(f"Removed {_name_blocks(block)} from the execution client of {name}.")
-            sentences += _describe_saved(block)
-        elif block and name != sequencer:
+        else:
             sentences.append(
                 f"[{ABANDONED_BLOCK.id}] The execution client of {name} still has {_name_blocks(block)}, and "
                 f"{block['error']}. That full node cannot sync. {describe_manual_repair(name, block['height'])}"
             )
+        sentences += _describe_saved(block)
     return sentences
 
 
@@ -70,6 +73,7 @@ def describe_failure(receipts: Mapping[str, Receipt], sequencer: str) -> str | N
         f"{block['error']}."
     )
     if receipt.get("outcome") == "committed":
+        cause = " ".join([cause, *_describe_saved(block)])
         return (
             f"The cluster has ended, but the single sequencer cannot produce blocks. {cause} "
             f"{describe_manual_repair(sequencer, block['height'])} Then run {typed_command('rollback')} again."

@@ -47,13 +47,14 @@ def test_without_a_block_the_members_have_no_roles() -> None:
         ({"abandoned_block": {"height": 41, "error": None}}, "short", "Removed the abandoned block 41"),
         ({"healthy": False, "outcome": "aborted"}, "sentence", "To roll back to node-2 instead"),
         ({"healthy": False}, "sentence", "to-block 40"),
+        ({}, "short", "Removed the abandoned block 41"),
         (
             {"abandoned_block": {"height": 41, "last_height": 45, "error": None, "saved": 7, "saved_to": "/file"}},
             "short",
             "Removed blocks 41 to 45 from the execution client of node-1. Saved 7 transactions from there to /file",
         ),
     ],
-    ids=["removed", "planned", "forced", "several"],
+    ids=["removed", "planned", "forced", "failed at its exit", "several"],
 )
 def test_an_abandoned_block_is_reported(receipt: dict[str, t.Any], key: str, text: str) -> None:
     decision = decide_after_rollback(**{"abandoned_block": {"height": 41, "error": "reth panicked"}, **receipt})
