@@ -114,7 +114,7 @@ def _limit_repair(run: Run, hosts: Mapping[str, Host], chain: ChainFacts) -> Non
         chain["down"] = sorted({*chain["down"], *others})
         return
     # Only a rebuild can bring such a member back.
-    chain["down"] = sorted({*chain["down"], *(name for name, host in hosts.items() if host.needs_rebuild)})
+    chain["down"] = sorted({*chain["down"], *_members.list_needing_rebuild(hosts)})
     if chain["down"]:
         # The quorum may need every running node.
         chain["starting"] = [

@@ -16,7 +16,7 @@ from .._findings.typed_command import typed_command
 from .._health.remedies import advise_on_rebuild
 from .._plan.plan import chosen_seed, pruned_height
 from .._run.chain import ChainFacts, Seed
-from .._run.members import Host
+from .._run.members import Host, list_needing_rebuild
 from .._run.prerequisites import advise
 from .._run.run import Run
 
@@ -48,7 +48,7 @@ def _rebuild(run: Run, chain: ChainFacts, hosts: Mapping[str, Host]) -> tuple[st
     if chain["state"] == "unknown":
         outside.append(f"{run.sequencer} is not known to be one of its members")
     if outside:
-        unfinished = [name for name, host in hosts.items() if host.needs_rebuild and name != member]
+        unfinished = [name for name in list_needing_rebuild(hosts) if name != member]
         remedy = advise_on_rebuild(run, unfinished[0]) if unfinished else f"First run {advise(run, 'repair')}"
         raise HaError(
             f"Cannot rebuild {member}, because the cluster is incomplete: {', '.join(outside)}. Nothing was changed. "

@@ -25,7 +25,7 @@ from .._preflight.evidence import inspected_hosts, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
 from .._run.maintenance import in_maintenance
-from .._run.members import hosts_from
+from .._run.members import hosts_from, list_needing_rebuild
 from .._run.prerequisites import maintenance_error
 from .._run.registered import Result
 from .._run.rules import RULES
@@ -262,8 +262,8 @@ def check_start(run: Run) -> None:
     if chain["changes"] and chain["state"] != "single" and set(in_maintenance(run)) - set(chain["down"]):
         raise maintenance_error(run, "This run would change it, or the membership.")
     if chain["changes"] and chain["state"] == "committed":
-        for member, host in hosts_from(run.profiles).items():
-            if host.needs_rebuild and member not in chain["down"]:
+        for member in list_needing_rebuild(hosts_from(run.profiles)):
+            if member not in chain["down"]:
                 raise HaError(f"{member} has no Raft log. Nothing was changed. {advise_on_rebuild(run, member)}")
     if _is_bound_by_approval(run):
         _require_approval(run)

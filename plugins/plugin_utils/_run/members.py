@@ -181,6 +181,12 @@ def list_catching_up(hosts: Mapping[str, Host]) -> list[str]:
     ]
 
 
+def list_needing_rebuild(hosts: Mapping[str, Host]) -> list[str]:
+    """Return the former members of the newest cluster. One that has missed its start only has to join."""
+    newest = max((host.cluster for host in hosts.values()), default=0)
+    return [name for name, host in hosts.items() if host.needs_rebuild and host.cluster == newest]
+
+
 def compare_membership(
     hosts: Mapping[str, Host],
     sequencer: str,

@@ -64,11 +64,12 @@
     directory: "{{ evnode_backup_dir }}"
   when: backup_is_drained
 
-# With ignore_errors, an unreachable host drops out without ending the stage, so the others have to notice.
+# On all hosts: ignore_errors lets an unreachable one drop out, and ansible-core 2.16 continues beside a failed one.
 - name: Report the failed copy
   ansible.builtin.fail:
-    msg: "{{ backup_checkpoint.msg | default(backup_choice.member ~ ' became unreachable.') }}"
-  when: backup_checkpoint is failed or backup_choice.member not in ansible_play_hosts
+    msg: "{{ hostvars[backup_choice.member].backup_checkpoint.msg }}"
+  run_once: true
+  when: hostvars[backup_choice.member].backup_checkpoint is failed or backup_choice.member not in ansible_play_hosts
 
 - name: Make the run lock exclusive again
   ansible.builtin.include_role:

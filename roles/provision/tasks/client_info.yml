@@ -19,11 +19,15 @@
   ignore_errors: true
   when: evnode_joins and hostvars[evnode_sequencer_host].provision_client_source.source | default(none, true) is not none
 
-# With ignore_errors, an unreachable host drops out without ending the stage, so the others have to notice.
+# On all hosts: ignore_errors lets an unreachable one drop out, and ansible-core 2.16 continues beside a failed one.
 - name: Report an execution client that could not be read
   ansible.builtin.fail:
     msg: "{{ provision_errors | first if provision_errors else provision_dropped | join(', ') ~ ' became unreachable.' }}"
   vars:
-    provision_errors: "{{ [provision_client_source, provision_client] | select('failed') | map(attribute='msg') | list }}"
+    provision_results: >-
+      {{ [hostvars[evnode_sequencer_host].provision_client_source]
+         + ansible_play_hosts | map('extract', hostvars, 'provision_client') | list }}
+    provision_errors: "{{ provision_results | select('failed') | map(attribute='msg') | list }}"
     provision_dropped: "{{ ([evnode_sequencer_host] + discovery_chain.joining) | reject('in', ansible_play_hosts) | list }}"
+  run_once: true
   when: provision_installs | bool and (provision_errors + provision_dropped) | length > 0

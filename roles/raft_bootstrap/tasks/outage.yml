@@ -26,13 +26,16 @@
   ignore_errors: true # the next task fails, unless a later stage tries again
   when: inventory_hostname in raft_bootstrap_recovery.start and inventory_hostname not in raft_bootstrap_recovery.rejoin
 
-# With ignore_errors, an unreachable host drops out without ending the stage, so the others have to notice.
+# On all hosts: ignore_errors lets an unreachable one drop out, and ansible-core 2.16 continues beside a failed one.
 - name: Report a node that could not be started
   ansible.builtin.fail:
-    msg: "{{ raft_bootstrap_dropped | join(', ') ~ ' became unreachable.' if raft_bootstrap_dropped else raft_bootstrap_started.msg }}"
+    msg: >-
+      {{ raft_bootstrap_unstarted[0] ~ ': ' ~ hostvars[raft_bootstrap_unstarted[0]].raft_bootstrap_started.msg
+         if raft_bootstrap_unstarted else raft_bootstrap_dropped | join(', ') ~ ' became unreachable.' }}
   vars:
     raft_bootstrap_dropped: "{{ raft_bootstrap_recovery.start | reject('in', ansible_play_hosts) | list }}"
-  when: (raft_bootstrap_started is failed or raft_bootstrap_dropped | length > 0) and not raft_bootstrap_tries_again | bool
+  run_once: true
+  when: not raft_bootstrap_tries_again | bool and (raft_bootstrap_unstarted | length > 0 or raft_bootstrap_dropped | length > 0)
 
 - name: Rejoin the member that has left the cluster to catch up
   evnode.sequencer_ha.member:
@@ -45,10 +48,5 @@
     msg: >-
       {{ 'Could not start ' ~ raft_bootstrap_unstarted | join(', ') ~ ' yet. The run tries again after it has restored the files.'
          if raft_bootstrap_unstarted else raft_bootstrap_recovery.sentence }}
-  vars:
-    raft_bootstrap_unstarted: >-
-      {{ raft_bootstrap_recovery.start | map('extract', hostvars) | selectattr('raft_bootstrap_started.failed', 'defined')
-         | selectattr('raft_bootstrap_started.failed') | map(attribute='inventory_hostname') | list
-         if raft_bootstrap_tries_again else [] }}
   run_once: true
   when: raft_bootstrap_recovery.sentence | length > 0

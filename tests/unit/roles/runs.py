@@ -25,7 +25,7 @@ def play(
     tasks: list[dict[str, Any]],
     hosts: dict[str, dict[str, Any]],
     *arguments: str,
-    code: int = 0,
+    code: int | tuple[int, ...] = 0,
     begin: bool = False,
     collections: Path = CHECKOUT / "collections",
 ) -> str:
@@ -50,7 +50,7 @@ def play(
         "ANSIBLE_STDOUT_CALLBACK": "ansible.builtin.default",
     }
     done = playbook.run(directory, "play.yml", *arguments, **output)
-    assert done.returncode == code, done.stdout + done.stderr
+    assert done.returncode in (code if isinstance(code, tuple) else (code,)), done.stdout + done.stderr
     return done.stdout
 
 

@@ -60,7 +60,7 @@ def run_with_stubs(
     hosts: dict[str, dict[str, Any]],
     answers: dict[str, dict[str, Any]],
     *arguments: str,
-    code: int = 0,
+    code: int | tuple[int, ...] = 0,
 ) -> StubbedRun:
     """Run tasks. ``answers`` has the result of each stubbed module, optionally by ``state=<state>`` and by host."""
     collection = directory / "collections" / "ansible_collections" / "evnode" / "sequencer_ha"

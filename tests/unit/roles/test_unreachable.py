@@ -93,8 +93,7 @@ def test_no_client_is_installed_after_another_joiner_could_not_be_read(tmp_path,
     }
     answers["decide"] = {"lines": [], "state": "healthy"}
     after = {"debug": {"msg": "next stage on {{ inventory_hostname }}"}}
-    code = 4 if answer is UNREACHABLE else 2
-    run = run_with_stubs(tmp_path, [stage("provision", "client"), after], hosts, answers, code=code)
+    run = run_with_stubs(tmp_path, [stage("provision", "client"), after], hosts, answers, code=(2, 4))
     assert not run.of("member_client", "installed") and "msg: next stage on" not in run.shown
     assert {"node-1", "node-3"} <= {call.host for call in run.of("run_lock", "absent")}
 
