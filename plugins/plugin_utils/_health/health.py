@@ -244,7 +244,8 @@ def _collect_findings(
     if catalog.BLOCKS_STRANDED.id in causes:
         consequences = (catalog.MEMBER_SILENT.id, catalog.MEMBER_STOPPED.id)
     if catalog.SPLIT_BRAIN.id in causes:
-        consequences = (catalog.NOT_JOINED.id,)  # the single sequencer, which no repair may turn into a member
+        # Their remedies start a node, which has to wait until only one side signs.
+        consequences = (catalog.NOT_JOINED.id, catalog.MEMBER_STOPPED.id, catalog.MAINTENANCE.id)
     findings = [
         *blocks.findings,
         *([halt] if halt else []),

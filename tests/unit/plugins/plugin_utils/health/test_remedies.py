@@ -23,6 +23,7 @@ from tests.unit.plugins.plugin_utils.health.test_health import (
     cluster,
     findings,
     member,
+    node,
     stopped,
     waiting,
 )
@@ -97,3 +98,8 @@ def test_full_disks_are_no_lost_quorum() -> None:
     full = {"failed": True, "msg": "Ansible cannot run a module there: No space left on device"}
     result = closing({"node-1": waiting("node-1"), "node-2": full, "node-3": full})
     assert ("disk-full", "node-2") in findings(result) and "lost" not in " ".join(result["lines"])
+
+
+def test_no_remedy_starts_a_member_during_a_split_brain() -> None:
+    results = {"node-1": node("unmanaged"), "node-2": member("node-2", leader=True), "node-3": stopped("node-3")}
+    assert findings(closing(results)) == [("split-brain", "node-1")]
