@@ -335,7 +335,7 @@ def test_status_shows_the_others_while_the_former_sequencer_is_unreachable(
         status = controller.run_status()
         refused = controller.run("away-back", "--tags", "rollback")
     assert refused.code != 0
-    log = "the target is down: node-1 was unreachable.*Nothing was changed.*evnode_rollback_to=MEMBER"
+    log = "the target is down: node-1 was unreachable.*Nothing was changed.*evnode_rollback_lost=node-1"
     assert re.search(log, refused.text), refused.tail()
     assert (status.outcome.code, status.outcome.count("changed")) == (0, 0), status.outcome.tail()
     assert status.health["state"] == "degraded"
@@ -352,8 +352,10 @@ def test_rollback_is_refused_while_an_unreachable_member_may_be_ahead(
         outcome = controller.run("refused", "--tags", "rollback")
         assert before.changes() == []
     assert outcome.code != 0
-    reason = f"may have blocks that no other member has: {lab.hosts[-1].name}.*evnode_rollback_lost"
-    assert re.search(f"Cannot roll back.*{reason}.*Nothing was changed", outcome.text, re.DOTALL), outcome.tail()
+    reason = f"may have blocks that no other has: {lab.hosts[-1].name}.*Nothing was changed"
+    assert re.search(
+        f"Cannot roll back.*{reason}.*evnode_rollback_lost={lab.hosts[-1].name}", outcome.text, re.DOTALL
+    ), outcome.tail()
     history.wait_for_height(lab, (history.height(lab, lab.hosts[1]) or 0) + 2)
 
 

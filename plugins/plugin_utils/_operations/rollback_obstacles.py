@@ -16,6 +16,7 @@ from .._health.pending_limit import describe_pause
 from .._health.production import QUORUM_LOST
 from .._health.stranded_blocks import MANUAL, describe_heights, find_stranded, has_complete_leader, stored_height
 from .._health.verification import recorded_last_block
+from .._run.members import hosts_from
 from .._run.registered import Result
 from .._run.results import failure_of
 from .._run.run import Run
@@ -68,7 +69,7 @@ def describe_absent_members(run: Run, survey: Survey) -> str | None:
 def suggest_command(run: Run, survey: Survey, lost: Collection[str]) -> str:
     """Return a sentence with a rollback that is accepted without these members, empty if there is none."""
     rest = survey.without(lost)
-    members = [name for name in rest.members if name in run.profiles and _has_raft_log(run, name)]
+    members = [name for name in rest.members if _has_raft_log(run, name)]
 
     # Any target but the leader may have to continue with a frozen DA-included height.
     def rank(name: str) -> tuple[bool, bool, int]:
@@ -83,8 +84,8 @@ def suggest_command(run: Run, survey: Survey, lost: Collection[str]) -> str:
 
 
 def _has_raft_log(run: Run, name: str) -> bool:
-    profile = run.profiles[name]
-    return name not in run.chain["waiting"] and bool(profile["membership"] or profile.get("rejoins_after"))
+    host = hosts_from({name: run.profiles.get(name)})[name]
+    return host.is_member and name not in run.chain["waiting"]
 
 
 def find_obstacle(run: Run, survey: Survey, target: str) -> str | None:
@@ -136,9 +137,9 @@ def _describe_stranded(survey: Survey) -> str | None:
 
 def _describe_foreign_blocks(run: Run, survey: Survey) -> str | None:
     """Every block of the cluster is in the Raft log of a participant. Without a leader, these logs do not grow."""
-    participants = survey.without(run.chain["waiting"]).members.values()
+    participants = [status for name, status in survey.members.items() if _has_raft_log(run, name)]
     logs = [status["logged_height"] for status in participants]
-    if not all(logs) or survey.has_quorum or len(survey.members) == survey.size:
+    if not logs or not all(logs) or survey.has_quorum or len(survey.members) == survey.size:
         return None
     known = max(filter(None, [*logs, *map(stored_height, participants)]), default=0)
     for name, status in survey.members.items():
