@@ -20,7 +20,7 @@
   when: evnode_joins and hostvars[evnode_sequencer_host].provision_client_source.source | default(none, true) is not none
 
 # On all hosts: ignore_errors lets an unreachable one drop out, and ansible-core 2.16 continues beside a failed one.
-- name: Report an execution client that could not be read
+- name: Fail if an execution client could not be read
   ansible.builtin.fail:
     msg: "{{ provision_errors | first if provision_errors else provision_dropped | join(', ') ~ ' became unreachable.' }}"
   vars:

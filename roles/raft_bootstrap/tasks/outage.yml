@@ -27,7 +27,7 @@
   when: inventory_hostname in raft_bootstrap_recovery.start and inventory_hostname not in raft_bootstrap_recovery.rejoin
 
 # On all hosts: ignore_errors lets an unreachable one drop out, and ansible-core 2.16 continues beside a failed one.
-- name: Report a node that could not be started
+- name: Fail if a node could not be started
   ansible.builtin.fail:
     msg: >-
       {{ raft_bootstrap_unstarted[0] ~ ': ' ~ hostvars[raft_bootstrap_unstarted[0]].raft_bootstrap_started.msg
@@ -37,7 +37,7 @@
   run_once: true
   when: not raft_bootstrap_tries_again | bool and (raft_bootstrap_unstarted | length > 0 or raft_bootstrap_dropped | length > 0)
 
-- name: Rejoin the member that has left the cluster to catch up
+- name: Rejoin a member that an interrupted rollback left as a full node
   evnode.sequencer_ha.member:
     state: joined
     timeout: "{{ evnode_block_timeout }}"

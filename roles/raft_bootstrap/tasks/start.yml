@@ -5,7 +5,7 @@
     file: join.yml
   ignore_errors: true
 
-- name: Report a member that could not be started
+- name: Fail if a member could not be started
   ansible.builtin.fail:
     msg: "{{ raft_bootstrap_joined.msg }}"
   when:
