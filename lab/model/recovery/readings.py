@@ -197,7 +197,7 @@ def node_status_info(view: View) -> Result:
 
 def outage_info(view: View) -> Result:
     host = view.host
-    obstacles = {
+    blockers = {
         "a maintenance stop, which ansible-playbook migrate.yml --tags resume -e evnode_maintenance=NAME ends": (
             host.name in host.maintenance
         ),
@@ -205,7 +205,7 @@ def outage_info(view: View) -> Result:
         "an unfinished handover": host.awaits,
     }
     report = {"mode": host.mode, "runs": host.runs, "cluster": host.cluster, "log": height_of(host.log)}
-    return {"report": {**report, "recorded": {}, "obstacles": [text for text, holds in obstacles.items() if holds]}}
+    return {"report": {**report, "recorded": {}, "obstacles": [text for text, holds in blockers.items() if holds]}}
 
 
 def halt_inspected(view: View) -> Result:

@@ -11,15 +11,14 @@ import re
 import typing as t
 
 from .._node.raft_probe import RaftMember, RaftProbeError, query_member
-from .._system.files import read_bytes
-from .._system.paths import CONFIG_DIR
-from .._system.trusted_path import TrustedPath, join
+from .._system.paths import CONFIG_DIR, read_raft_yaml
+from .._system.trusted_path import TrustedPath
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
 
 def read_peers(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> dict[str, str]:
     """Return the other members' Raft addresses by node ID. The collection generates this file in block style."""
-    text = (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
+    text = read_raft_yaml(unit, config_dir)
     peers = re.search(r"^raft:\n(?: .*\n)*? +peers:(.*)", text, re.MULTILINE)
     return dict(re.findall(r"([^\s,\"']+)@([\w.:\[\]-]+:\d+)", peers[1])) if peers else {}
 

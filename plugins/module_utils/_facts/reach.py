@@ -18,11 +18,10 @@ from .._member.drain_mark import is_drained
 from .._member.mode import cluster_number
 from .._member.proxy_probe import ProxyError, probe_client_ports
 from .._member.service_probe import list_unanswered_ports
-from .._system.files import read_bytes
 from .._system.host_port import host_of, port_number
-from .._system.paths import CONFIG_DIR
+from .._system.paths import CONFIG_DIR, read_raft_yaml
 from .._system.socket_priority import LIKE_A_CLIENT, LOCAL_SERVICE
-from .._system.trusted_path import TrustedPath, join
+from .._system.trusted_path import TrustedPath
 from .._types.reach import CLIENT, EXECUTION, HANDOVER, P2P, RAFT, WATCH, FailedConnection, Reach
 from .installed import read_installed_settings
 from .port import Target, connect
@@ -40,7 +39,7 @@ class MemberPort(t.NamedTuple):
 
 def read_p2p_port(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> int | None:
     """Return the port at which this member dials the others, which is its own. None if that is not a TCP port."""
-    text = (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
+    text = read_raft_yaml(unit, config_dir)
     match = re.search(r"^p2p:\n(?: .*\n)*? +listen_address:.*/tcp/(\d{1,5})", text, re.MULTILINE)
     return int(match[1]) if match else None
 

@@ -14,9 +14,8 @@ import socket
 from .._member.receipt import read_rollback
 from .._system import journal
 from .._system.errors import HaError
-from .._system.files import read_bytes
 from .._system.host_port import host_of
-from .._system.paths import CONFIG_DIR, HANDOVER_FOLDER, SEAL, STATE_DIR
+from .._system.paths import CONFIG_DIR, HANDOVER_FOLDER, SEAL, STATE_DIR, read_raft_yaml
 from .._system.trusted_path import TrustedPath, join
 from .._types.mode import Mode
 from .._types.profile import Absence, Standing
@@ -57,7 +56,7 @@ def _find_absence(unit: str, state_dir: TrustedPath) -> Absence | None:
 
 def _find_lost_address(unit: str, config_dir: TrustedPath) -> str | None:
     """Return the address of this member in its cluster, if the node cannot listen on it."""
-    text = (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
+    text = read_raft_yaml(unit, config_dir)
     found = re.search(r"^raft:\n(?: .*\n)*? +raft_addr: *[\"']?([\da-fA-F.:\[\]]+:\d+)", text, re.MULTILINE)
     if not found:
         return None

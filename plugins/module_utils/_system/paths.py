@@ -58,8 +58,13 @@ def is_managed_unit(path: TrustedPath) -> bool:
 
 HANDOVER_FOLDER = "handover"
 RECEIPT = "handover-receipt.json"
-SEAL = "sealed.json"
 """The file with the outcome of the last handover in which a host took part."""
+SEAL = "sealed.json"
+
+
+def read_raft_yaml(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> str:
+    """Return a member's evnode.yaml for Raft mode, empty if it has none."""
+    return (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
 
 
 def fence_path(unit: str, run_dir: TrustedPath = RUNTIME_DIR) -> TrustedPath:

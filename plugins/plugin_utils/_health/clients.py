@@ -36,10 +36,11 @@ def peers_of(statuses: Mapping[str, Status]) -> dict[str, PeerStatus]:
 
 def list_running(statuses: Mapping[str, Status]) -> list[str]:
     """A member that is down or has lost its address has a finding of its own, so the path to it is not reported."""
+    moved = list_moved(statuses)
     return [
         name
         for name, each in statuses.items()
-        if each["height"] is not None and "execution" not in each["reasons"] and name not in list_moved(statuses)
+        if each["height"] is not None and "execution" not in each["reasons"] and name not in moved
     ]
 
 

@@ -180,7 +180,7 @@ def read_hosts(run: Run) -> Hosts:
 def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     """Return the state of the chain with its reasons, worst first. ``was_down``: this run began in an outage."""
     situation = read_situation(run, hosts)
-    blocks = production(hosts, can_repair=situation._replace(in_maintenance=()).can_start_quorum)
+    blocks = production(hosts, can_repair=situation.can_start_quorum_after_resume)
     problems = {name: member_problem(run, hosts, name) for name in blocks.members}
     in_sync = [name for name, problem in problems.items() if not problem]
     situation = situation._replace(not_in_sync=[name for name in blocks.members if name not in in_sync])

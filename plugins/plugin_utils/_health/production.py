@@ -281,7 +281,8 @@ def _stranded(hosts: Hosts, members: Sequence[str]) -> Finding | None:
 def _running_members(hosts: Hosts) -> list[str]:
     statuses = {name: hosts.statuses[name] for name in hosts.raft_members if name in hosts.statuses}
     active = [name for name, status in statuses.items() if status["unit_active"] and status["mode"] != Mode.FOLLOWER]
-    return [name for name in active if name not in list_moved(statuses)]
+    moved = list_moved(statuses)
+    return [name for name in active if name not in moved]
 
 
 def _unseen_members(hosts: Hosts) -> list[str]:

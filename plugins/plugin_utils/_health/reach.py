@@ -41,10 +41,11 @@ def _format_ports(ports: Iterable[int]) -> str:
 def list_closed_ports(statuses: Mapping[str, Status]) -> list[ClosedPort]:
     """A member whose node is down, or that has lost its address, has a finding of its own."""
     running = {status.get("member_address"): name for name, status in statuses.items()}
+    moved = list_moved(statuses)
     return [
         ClosedPort(source, target, failed["port"], failed["purpose"])
         for source, reach in _reaches_of(statuses).items()
-        if source not in list_moved(statuses)
+        if source not in moved
         for failed in reach["failed"]
         if (target := running.get(failed["address"])) and _is_closed(failed, statuses[source], statuses[target])
     ]

@@ -20,11 +20,11 @@ from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import height_of
 from .._run.vault import Verbatim
-from .rollback_obstacles import (
+from .rollback_refusals import (
     describe_absent_members,
     describe_unfit_target,
     find_crashing,
-    find_obstacle,
+    find_refusal_reason,
     is_producing,
     list_unable_to_confirm,
     suggest_command,
@@ -138,10 +138,10 @@ def _check_requested(run: Run, survey: Survey, last_block: LastBlock) -> Rollbac
 def _refuse_unforced(run: Run, survey: Survey) -> None:
     if refusal := describe_absent_members(run, survey):
         raise HaError(refusal)
-    if obstacle := find_obstacle(run, survey, run.sequencer):
+    if reason := find_refusal_reason(run, survey, run.sequencer):
         is_requested = run.values["cause"] == "requested"
         other_way = suggest_command(run, survey, list_unable_to_confirm(survey)) if is_requested else ""
-        raise HaError(f"Cannot roll back. {obstacle} Nothing was changed.{other_way}")
+        raise HaError(f"Cannot roll back. {reason} Nothing was changed.{other_way}")
     for result in run.results.by_member(Result.ROLLBACK_STATUS).values():
         if (result or {}).get("hanging"):
             raise HaError(result["hanging"])

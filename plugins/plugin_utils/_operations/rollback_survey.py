@@ -42,7 +42,7 @@ class Survey(t.NamedTuple):
         return len(self.voters) + len(self.absent_voters) >= quorum(self.size)
 
     @property
-    def lacks_quorum(self) -> bool:
+    def is_quorum_absent(self) -> bool:
         """Whether the members that take no part are a quorum, so that they may have blocks of their own."""
         return self.size - len(self.members) >= quorum(self.size)
 

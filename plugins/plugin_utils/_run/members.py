@@ -173,18 +173,22 @@ def _list_with_verb(names: Sequence[str]) -> str:
     return f"{', '.join(names)} {'are' if len(names) > 1 else 'is'}"
 
 
+def select_newest_cluster(hosts: Mapping[str, Host]) -> dict[str, Host]:
+    """Return the hosts with the highest cluster number, whether or not they are still members."""
+    newest = max((host.cluster for host in hosts.values()), default=0)
+    return {name: host for name, host in hosts.items() if host.cluster == newest}
+
+
 def list_catching_up(hosts: Mapping[str, Host]) -> list[str]:
     """Return the members of the newest cluster that an interrupted rollback has left as full nodes."""
-    newest = max((host.cluster for host in hosts.values()), default=0)
     return [
-        name for name, host in hosts.items() if host.is_member and host.mode == Mode.FOLLOWER and host.cluster == newest
+        name for name, host in select_newest_cluster(hosts).items() if host.is_member and host.mode == Mode.FOLLOWER
     ]
 
 
 def list_needing_rebuild(hosts: Mapping[str, Host]) -> list[str]:
     """Return the former members of the newest cluster. One that has missed its start only has to join."""
-    newest = max((host.cluster for host in hosts.values()), default=0)
-    return [name for name, host in hosts.items() if host.needs_rebuild and host.cluster == newest]
+    return [name for name, host in select_newest_cluster(hosts).items() if host.needs_rebuild]
 
 
 def compare_membership(

@@ -74,6 +74,11 @@ class Situation(t.NamedTuple):
         ]
         return len(able) >= quorum(self.size)
 
+    @property
+    def can_start_quorum_after_resume(self) -> bool:
+        """Whether a repair can start a quorum once every maintenance has ended."""
+        return self._replace(in_maintenance=()).can_start_quorum
+
     def find_prerequisite(self, playbook: str, member: str = "") -> Prerequisite | None:
         """Return the first step. ``member``: the one that the playbook is run for."""
         action = ACTIONS.get(playbook, _MIGRATE)
@@ -105,9 +110,7 @@ class Situation(t.NamedTuple):
         if is_end_unseen and playbook not in ("status", "halt"):
             return True
         if playbook == "repair":
-            # Ending a maintenance may be enough.
-            may_start = self._replace(in_maintenance=()).can_start_quorum
-            return bool(self.size) and not may_start
+            return bool(self.size) and not self.can_start_quorum_after_resume
         absence = ACTIONS.get(playbook, _MIGRATE).unreachable
         has_spare = self.size - len({*self.unread, *self.in_maintenance}) > quorum(self.size)
         return absence is Absence.REFUSED or (absence is Absence.IF_SPARE and not has_spare)

@@ -14,7 +14,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.verifi
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations import handover as _outcome
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback import max_height
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback_obstacles import describe_fork
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.rollback_refusals import describe_fork
 from tests.unit.plugins.typed_facts import complete
 
 MEMBERS = ["node-1", "node-2", "node-3", "node-4", "node-5"]

@@ -41,7 +41,7 @@ def describe_absent_members(run: Run, survey: Survey) -> str | None:
     reasons = {name: failure.reason.rstrip(".") for name, failure in failures.items()}
     if run.sequencer not in survey.members:
         reasons.setdefault(run.sequencer, run.chain["unread"].get(run.sequencer, "has no node").rstrip("."))
-    if not reasons and not survey.lacks_quorum:
+    if not reasons and not survey.is_quorum_absent:
         return None
     if run.sequencer in reasons:
         problem = f"Cannot roll back, because the target is down: {run.sequencer} {reasons[run.sequencer]}."
@@ -54,7 +54,7 @@ def describe_absent_members(run: Run, survey: Survey) -> str | None:
     has_only_errors = failures and not any(failure.is_unreachable for failure in failures.values())
     if has_only_errors:
         remedy = "Fix this and run the same command again."
-    if not survey.lacks_quorum:
+    if not survey.is_quorum_absent:
         return f"{problem} Nothing was changed. {remedy}{suggest_command(run, survey, reasons)}"
     if run.lost or not reasons:
         remedy = "Bring them back, and run the rollback with all of them."
@@ -75,8 +75,8 @@ def suggest_command(run: Run, survey: Survey, lost: Collection[str]) -> str:
     def rank(name: str) -> tuple[bool, bool, int]:
         return name == run.sequencer, bool(rest.members[name]["leader"]), stored_height(rest.members[name]) or 0
 
-    for target in [] if rest.lacks_quorum else sorted(members, key=rank, reverse=True):
-        if not find_obstacle(run, rest, target):
+    for target in [] if rest.is_quorum_absent else sorted(members, key=rank, reverse=True):
+        if not find_refusal_reason(run, rest, target):
             without = f" without {', '.join(lost)}" if lost else ""
             command = rollback_command(run, target=target, lost=list(lost))
             return f" To roll back to {target}{without}, which loses no block, run {command}"
@@ -88,7 +88,7 @@ def _has_raft_log(run: Run, name: str) -> bool:
     return host.is_member and name not in run.chain["waiting"]
 
 
-def find_obstacle(run: Run, survey: Survey, target: str) -> str | None:
+def find_refusal_reason(run: Run, survey: Survey, target: str) -> str | None:
     """Return why a rollback of these members to this target is refused, unless it is forced."""
     is_planned = is_producing(run, survey)
     return (
