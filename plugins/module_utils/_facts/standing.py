@@ -6,11 +6,11 @@
 from __future__ import annotations
 
 import contextlib
-import errno
+import ipaddress
 import os
 import re
-import socket
 
+from .._member.readiness import list_local_addresses
 from .._member.receipt import read_rollback
 from .._system import journal
 from .._system.errors import HaError
@@ -32,7 +32,7 @@ def read_standing(
         "rejoins_after": None,
         "lost_address": None,
     }
-    with contextlib.suppress(HaError, OSError):
+    with contextlib.suppress(HaError, OSError, ValueError):
         if mode == Mode.FOLLOWER:
             standing["rejoins_after"] = _find_absence(unit, state_dir)
         if mode == Mode.RAFT or standing["rejoins_after"]:
@@ -55,15 +55,12 @@ def _find_absence(unit: str, state_dir: TrustedPath) -> Absence | None:
 
 
 def _find_lost_address(unit: str, config_dir: TrustedPath) -> str | None:
-    """Return the address of this member in its cluster, if the node cannot listen on it."""
+    """Return the address of this member in its cluster, if no interface of this host has it."""
     text = read_raft_yaml(unit, config_dir)
     found = re.search(r"^raft:\n(?: .*\n)*? +raft_addr: *[\"']?([\da-fA-F.:\[\]]+:\d+)", text, re.MULTILINE)
     if not found:
         return None
     address = host_of(found[1])
-    try:
-        with socket.socket(socket.AF_INET6 if ":" in address else socket.AF_INET) as probe:
-            probe.bind((address, 0))
-    except OSError as exc:
-        return address if exc.errno == errno.EADDRNOTAVAIL else None
-    return None
+    # Not by binding it: with ip_nonlocal_bind, which is common beside HAProxy, that always succeeds.
+    addresses = list_local_addresses()
+    return address if addresses and ipaddress.ip_address(address) not in addresses else None

@@ -73,7 +73,7 @@ def _find_problems(member: Member, run: Runner) -> Iterator[str]:
         else:
             remedy = f"Run chown {node['user']}:{node['group']} {path}"
             yield f"{named(owner)} cannot read {name} at {path}. {remedy}"
-    address, addresses = ipaddress.ip_address(member.me["address"]), _local_addresses(run)
+    address, addresses = ipaddress.ip_address(member.me["address"]), list_local_addresses(run)
     if addresses and address not in addresses:
         yield (
             f"this host does not have the address {address} of {member.name}. Correct the inventory or the host's "
@@ -81,6 +81,6 @@ def _find_problems(member: Member, run: Runner) -> Iterator[str]:
         )
 
 
-def _local_addresses(run: Runner) -> list[ipaddress.IPv4Address | ipaddress.IPv6Address]:
+def list_local_addresses(run: Runner = _run) -> list[ipaddress.IPv4Address | ipaddress.IPv6Address]:
     links = parse_json(run(["ip", "-json", "address"]).stdout.encode() or b"[]")
     return [ipaddress.ip_address(entry["local"]) for link in links for entry in link.get("addr_info") or []]

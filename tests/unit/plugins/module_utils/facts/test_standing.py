@@ -60,5 +60,10 @@ def test_only_a_full_node_with_its_log_and_without_a_promise_may_rejoin(tmp_path
     ("mode", "address", "is_lost"),
     [("raft", "127.0.0.1", False), ("raft", "192.0.2.1", True), ("follower", "192.0.2.1", False)],
 )
-def test_a_member_reports_an_address_that_it_cannot_bind(tmp_path, mode, address, is_lost):
+def test_a_member_reports_an_address_that_its_host_lacks(tmp_path, mode, address, is_lost):
     assert read(tmp_path, mode, address=address)["lost_address"] == (address if is_lost else None)
+
+
+def test_an_address_that_can_be_bound_is_lost_without_an_interface(tmp_path):
+    """Every address of 127.0.0.0/8 can be bound, as any address can with ip_nonlocal_bind."""
+    assert read(tmp_path, "raft", address="127.0.0.77")["lost_address"] == "127.0.0.77"
