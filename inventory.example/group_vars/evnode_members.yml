@@ -4,7 +4,7 @@
 evnode_service: ev-node # the sequencer's systemd unit, without .service; joiners get a unit with the same name
 evnode_client_proxy: true # let clients reach the leader at the existing port of any member; installs HAProxy
 evnode_proxy_local_filters: true # EVM: filters and WebSockets survive a leader change; a load balancer must be sticky
-evnode_self_repair: true # repair a frozen DA-included height, a leader that cannot publish, and a block that reth has abandoned
+evnode_self_repair: true # restart a node that runs out of memory, and repair DA faults and a block that reth has abandoned
 # evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules for this chain to this directory
 # evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member's private IP address
 # evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes

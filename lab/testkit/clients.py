@@ -68,7 +68,8 @@ class Client:
     """Sends transactions to a host from outside the cluster, until its `with` block exits.
 
     With ``tls_port`` it uses a front end. With ``runs_on`` it is a program on that host. ``choose_host`` is called
-    before each request, and returns its target, or None to leave it out.
+    before each request, and returns its target, or None to leave it out. ``padding``: further bytes in each
+    transaction of a key-value chain.
     """
 
     def __init__(
@@ -84,9 +85,10 @@ class Client:
         runs_on: Host | None = None,
         keep_alive: bool = True,
         changes_state: bool = True,
+        padding: int = 0,
     ) -> None:
         # testapp includes a transaction without "=", but does not execute it.
-        self._prefix = "k=" if changes_state else ""
+        self._prefix = ("k=" if changes_state else "") + "x" * padding
         self._lab, self._host, self._rate, self._address = lab, host, rate, address or host.address
         self._tls_port, self._runs_on, self._keep_alive = tls_port, runs_on, keep_alive
         self._port, self._choose_host = port or client_port(lab), choose_host

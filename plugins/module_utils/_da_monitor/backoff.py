@@ -17,6 +17,7 @@ from .._system.trusted_path import TrustedPath, join, parent
 _MIN_PAUSE_S, _MAX_PAUSE_S = 60.0, 3600.0
 _RESET_AFTER_S = 1800.0
 """A member that has needed no repair for this long after its pause starts with the shortest one again."""
+_MIN_ROUTINE_INTERVAL_S = 300.0
 _MAX_DOUBLINGS = 10
 
 
@@ -34,8 +35,10 @@ class Backoff(t.NamedTuple):
     def allowed_at(self) -> float:
         return self.at + min(_MIN_PAUSE_S * 2.0 ** min(self.attempts - 1, _MAX_DOUBLINGS), _MAX_PAUSE_S)
 
-    def with_attempt(self, now: float) -> Backoff:
-        return Backoff(1 if now > self.allowed_at + _RESET_AFTER_S else self.attempts + 1, now)
+    def with_attempt(self, now: float, *, is_routine: bool = False) -> Backoff:
+        """``is_routine``: the problem returns even if the repairs work, so a longer pause would only let it grow."""
+        has_helped = now > self.allowed_at + _RESET_AFTER_S or (is_routine and now > self.at + _MIN_ROUTINE_INTERVAL_S)
+        return Backoff(1 if has_helped else self.attempts + 1, now)
 
 
 def backoff_path(unit: str) -> TrustedPath:

@@ -25,12 +25,13 @@ from .access import AccessProbe
 from .backoff import read_backoff
 from .config import RepairConfig
 from .members import ClusterView, read_cluster
+from .memory import MemoryTrend
 from .position import is_member
-from .request import FROZEN, NOT_PUBLISHING, send_request
+from .request import FROZEN, LOW_MEMORY, NOT_PUBLISHING, send_request
 from .turns import SLOT_S
 
 POLL_INTERVAL_S = 2.0
-TIMEOUTS_S = {FROZEN: 60.0, NOT_PUBLISHING: 90.0}
+TIMEOUTS_S = {FROZEN: 60.0, NOT_PUBLISHING: 90.0, LOW_MEMORY: 15.0}
 """How long a problem must last. A follower normally sees a submission within a few DA blocks."""
 CALM_S = 15.0
 """How long all members must have been in sync, and a successor suitable. Raft retries a member after up to 10 s."""
@@ -86,6 +87,7 @@ class RepairMonitor:
         """By member, since when it has been fit for this repair: this one to stop, any other one to take over."""
         self._term, self._paused_until, self._logged = 0, 0.0, ""
         self._futile = _FutileRestarts()
+        self._memory = MemoryTrend(config)
 
     def poll(self) -> None:
         now = self._clock.monotonic()
@@ -118,7 +120,8 @@ class RepairMonitor:
             self._recent.append(progress)
             while len(self._recent) > 1 and self._recent[1].at <= now - _NORMAL_LAG_S:
                 self._recent.popleft()
-        causes = []
+        # First, because the other repairs can be refused for good.
+        causes = [LOW_MEMORY] if self._memory.needs_restart(now) and progress else []
         if progress and before and progress.is_leader == before.is_leader:
             if self._access.is_usable and before.included == progress.included < progress.submitted:
                 causes.append(FROZEN)
@@ -160,6 +163,8 @@ class RepairMonitor:
 
     def _list_successors(self, view: ClusterView, cause: str) -> list[str]:
         """Return the members that do not have this problem, the best one first."""
+        if cause == LOW_MEMORY:
+            return self._list_by_available_memory(view)
         included = {
             name: metrics.get("da_included_height", 0)
             for name, metrics in view.members.items()
@@ -167,6 +172,15 @@ class RepairMonitor:
         }
         minimum = self._recent[0].submitted if cause == FROZEN else 0
         return sorted((name for name in included if included[name] >= minimum), key=lambda name: -included[name])
+
+    def _list_by_available_memory(self, view: ClusterView) -> list[str]:
+        """Return the members that can publish as well as this one. All may be short of memory, and still qualify."""
+        available = {
+            name: metrics.get("memory_available_bytes", 0)
+            for name, metrics in view.members.items()
+            if name != self._config.name and (metrics.get("da_node_usable") or not self._access.is_usable)
+        }
+        return sorted(available, key=lambda name: -available[name])
 
     def _request_repair(self, view: ClusterView, cause: str, now: float) -> None:
         calm = [name for name, since in self._calm_since.items() if now - since >= CALM_S]
@@ -188,6 +202,8 @@ class RepairMonitor:
             raise HaError(problem)
         settings, is_pinned = self._read_settings(), has_start_height(self._unit)
         start_height = None if is_pinned else find_start_height(self._node, settings)
+        if cause == LOW_MEMORY:
+            return start_height
         if cause == NOT_PUBLISHING:
             # A shared DA node may have come back since the last probe, and another member may have seen that first.
             self._access.poll()

@@ -20,6 +20,7 @@ from .._member.da_start import write_start_height
 from .._member.drain import plan_drain
 from .._member.election import Transfer, is_leader
 from .._member.member import Member
+from .._node.pending_limit import find_paused_height, limit_of
 from .._node.rpc import NodeClient
 from .._system import lock, systemd
 from .._system.errors import HaError
@@ -34,7 +35,7 @@ from .client_repair import repair_client
 from .config import MonitorConfig, RepairConfig
 from .members import ClusterView, read_cluster
 from .position import is_member
-from .request import CLIENT_AHEAD, UNSERVED, Request, read_request
+from .request import CLIENT_AHEAD, LOW_MEMORY, UNSERVED, Request, read_request
 from .turns import SLOT_S
 
 _MAX_CHECK_S = SLOT_S / 2
@@ -78,10 +79,14 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
     is_unserved = request.cause == UNSERVED
     if is_unserved and not request.successor:
         raise HaError("the request has no successor")
+    is_optional_transfer = request.cause == LOW_MEMORY and request.successor
+    if is_optional_transfer and find_paused_height(node, limit_of(member.profile)) is not None:
+        raise HaError("it has paused at its pending limit, and only its node has the transactions accepted since")
     view = _require_turn(config, request, node, clock)
     with contextlib.ExitStack() as stack:
         # Before the drain, so that one which fails backs off too.
-        backoff = backoff.with_attempt(clock.monotonic())._replace(transfer_term=view.term + 1 if is_unserved else None)
+        backoff = backoff.with_attempt(clock.monotonic(), is_routine=request.cause == LOW_MEMORY)
+        backoff = backoff._replace(transfer_term=view.term + 1 if is_unserved else None)
         write_backoff(member.unit, backoff)
         step = f"Transferring leadership to {member.successor}" if member.successor else "Restarting the node"
         logger.warning("%s, because %s (repair %d).", step, request.cause, backoff.attempts)

@@ -21,7 +21,8 @@ FROZEN = "its DA-included height is frozen"
 NOT_PUBLISHING = "it cannot publish to the DA layer"
 CLIENT_AHEAD = "its node does not sync, and its execution client may have an abandoned block"
 UNSERVED = "clients get no answer while it leads"
-CAUSES = (FROZEN, NOT_PUBLISHING, CLIENT_AHEAD, UNSERVED)
+LOW_MEMORY = "its node is running out of memory"
+CAUSES = (FROZEN, NOT_PUBLISHING, CLIENT_AHEAD, UNSERVED, LOW_MEMORY)
 _MAX_AGE_S = SLOT_S
 _MAX_BYTES = 1024
 

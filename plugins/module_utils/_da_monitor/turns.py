@@ -29,6 +29,11 @@ class Turns(t.NamedTuple):
     members: int
     slot_blocks: int
 
+    @property
+    def round_blocks(self) -> int:
+        """The number of blocks in which every member has one turn."""
+        return _SLOTS_PER_TURN * self.slot_blocks * self.members
+
     def may_begin(self, height: int) -> bool:
         return self._slot(height) == 0
 
@@ -44,5 +49,4 @@ class Turns(t.NamedTuple):
 
     def _elapsed_blocks(self, height: int) -> int:
         """Return the number of blocks since this member's turn began."""
-        turn_blocks = _SLOTS_PER_TURN * self.slot_blocks
-        return (height - turn_blocks * self.position) % (turn_blocks * self.members)
+        return (height - _SLOTS_PER_TURN * self.slot_blocks * self.position) % self.round_blocks

@@ -25,6 +25,7 @@ from .._member.history import describe_unread, extend, history_path, read_histor
 from .._member.leader_events import read_leader_events
 from .._member.maintenance import read_maintenance
 from .._member.mode import ABSENT, cluster_number, detect, list_member_units
+from .._member.node_memory import read_node_memory
 from .._node import version
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.flags import execution_url
@@ -322,6 +323,8 @@ def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent:
         if query.health or query.details:
             reading.read_many(["lock_holder", "stale_lock"], lambda: _read_lock(unit))
             reading.read("unfinished_changes", lambda: unfinished.read_changes(unfinished.marker_path(unit)))
+        if query.health:
+            reading.read("memory", lambda: read_node_memory(unit)._asdict())
         if query.details:
             reading.read("services", lambda: read_service_versions(unit, run))
             reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))

@@ -113,6 +113,13 @@ class DiskSpace(t.TypedDict):
     total: int
 
 
+class Memory(t.TypedDict):
+    """In bytes: what the node uses, and how much more it can get."""
+
+    anonymous: int | None
+    available: int | None
+
+
 class _StatusRequired(t.TypedDict):
     read_at: float
     chain_id: str | None
@@ -190,6 +197,7 @@ class Status(_StatusRequired, total=False):
     min_logged_height: int
     pruned_height: int | None
     disk: DiskSpace | None
+    memory: Memory
     member_units: t.Sequence[str]
     leader_events: t.Sequence[LeaderEvent]
 

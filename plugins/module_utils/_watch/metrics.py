@@ -15,6 +15,7 @@ from .._da_monitor import access as da_monitor
 from .._da_monitor.backoff import read_backoff
 from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
 from .._member.maintenance import is_kept_stopped
+from .._member.node_memory import read_node_memory
 from .._member.proxy_probe import is_serving
 from .._member.service_probe import SLOW_S
 from .._node.da_progress import included_height, submitted_height
@@ -28,7 +29,6 @@ from .._system.errors import HaError, printable
 from .._system.paths import lock_path
 from .._system.service_names import DA_MONITOR, DAEMONS, GUARD, WATCH
 from .leader import read_role
-from .node_memory import read_node_memory
 
 if t.TYPE_CHECKING:
     from .._member.history import History

@@ -85,6 +85,8 @@ ADDRESS_CHANGED = _declare("address-changed", DEGRADED)
 DISK_FULL = _declare("disk-full", DEGRADED, NOTICE)
 """The disk of a block store has under 2 GiB and under 5 % free, or Ansible has no space to run a module. Only a notice
 on a host that is not a member"""
+MEMORY_LOW = _declare("memory-low", NOTICE)
+"""A member's node uses over 70 % of the [memory](../operate/self-repair.md#memory) that it can get"""
 PRUNING_TOO_SHORT = _declare("pruning-too-short", DEGRADED)
 """The members [keep too few blocks](../migrate/large-chains.md#blocks-to-keep), so a restart can fail"""
 ABANDONED_BLOCK = _declare("abandoned-block", DEGRADED, DOWN, NOTICE)

@@ -34,6 +34,7 @@ from .full_nodes import full_node_reasons, missing_peer_reasons
 from .halt import find_halt
 from .installed import installed_reasons
 from .member import member_problem, other_hosts
+from .memory import memory_reasons
 from .pending_limit import explain_pause
 from .production import SKIPPED, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
@@ -133,6 +134,7 @@ SOURCES: tuple[Source, ...] = (
     orphaned_blocks,
     unknown_settings,
     low_disks,
+    memory_reasons,
     short_retention,
     differing_binaries,
     lock_reasons,

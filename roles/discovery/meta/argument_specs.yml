@@ -50,8 +50,9 @@ argument_specs:
         type: bool
         default: true
       evnode_self_repair:
-        description: Whether a member whose DA-included height is frozen restarts its node, and a leader that is frozen,
-          cannot publish or does not answer clients transfers leadership. Members take turns, and act only while all are in sync.
+        description: Whether a member restarts its node if that is running out of memory, or its DA-included height is frozen.
+          A leader first transfers leadership, and also if it cannot publish or does not answer clients.
+          Members take turns, and act only while all are in sync.
           A reth that the collection manages also has an abandoned block removed. The setting has no
           effect with forced inclusion. C(migrate) applies it without a restart. If unset, a cluster keeps its installed value.
         type: bool

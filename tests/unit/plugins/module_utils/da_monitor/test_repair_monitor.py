@@ -11,9 +11,19 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import access, members, repair_monitor
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import (
+    access,
+    members,
+    memory,
+    repair_monitor,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.backoff import Backoff
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.request import FROZEN, NOT_PUBLISHING
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.request import (
+    FROZEN,
+    LOW_MEMORY,
+    NOT_PUBLISHING,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.node_memory import NodeMemory
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.http_client import Reply
 from tests.unit.plugins.conftest import FakeClock
@@ -30,6 +40,7 @@ class Member(FakeCluster):
         super().__init__(clock)
         self.config, self.address, self.backoff = CONFIG, "http://evnode-poll@da", Backoff()
         self.is_pinned = self.is_pruned = self.has_recovered = self.is_reading = False
+        self.memory, self.started_at = NodeMemory(None, None), 0.0
         self.requests: list[tuple[int, str, str | None]] = []
 
     @property
@@ -76,6 +87,8 @@ def member(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock) -> Member:
         "send_request": fake.send,
     }.items():
         monkeypatch.setattr(repair_monitor, name, replacement)
+    monkeypatch.setattr(memory, "read_node_memory", lambda _unit: fake.memory)
+    monkeypatch.setattr(memory, "read_uptime_s", lambda _unit: fake_clock.now - fake.started_at)
     return fake
 
 
@@ -210,3 +223,77 @@ def test_restarts_that_do_not_help_end_until_something_has_changed(member, caplo
 
     assert len(member.run(2000, each_poll)) == restarts
     assert "3 restarts have not helped" in caplog.text
+
+
+MIB = 1 << 20
+
+
+def run_with_memory(member, seconds, used_at, capacity_at=lambda _now: 1000):
+    """Each request restarts the node. ``used_at`` gets its uptime. Return the requests and the least MiB left."""
+    left = []
+
+    def each_poll():
+        now = member.clock.now
+        if member.requests and member.requests[-1][0] > member.started_at:
+            member.started_at = member.requests[-1][0]
+            member.backoff = member.backoff.with_attempt(now, is_routine=True)
+        used = used_at(now - member.started_at)
+        left.append(capacity_at(now) - used)
+        member.memory = NodeMemory(int(used * MIB), int(left[-1] * MIB))
+
+    return member.run(seconds, each_poll), min(left)
+
+
+@pytest.mark.parametrize("lifetime_s", [720, 3600, 20000])
+def test_a_growing_node_is_restarted_in_time_again_and_again(member, lifetime_s):
+    rate = 800 / lifetime_s
+    requests, left = run_with_memory(member, 6 * lifetime_s, lambda uptime_s: 200 + rate * uptime_s)
+    assert {request[1:] for request in requests} == {(LOW_MEMORY, None)}
+    assert 6 <= len(requests) <= 14
+    assert left / rate >= len(NAMES) * CYCLE_S, "every member could still get a round of its own"
+
+
+def test_a_large_node_that_does_not_grow_is_left_alone(member, caplog):
+    assert run_with_memory(member, 2000, lambda uptime_s: min(10 * uptime_s, 850))[0] == []
+    assert caplog.text.count("that would free only 0 MiB") == 1
+
+
+def test_a_node_of_unknown_age_is_restarted_once_if_that_frees_little(member, caplog):
+    member.started_at = -86400
+    assert len(run_with_memory(member, 4000, lambda uptime_s: min(10 * uptime_s, 850))[0]) == 1
+    assert "It is not restarted" in caplog.text
+
+
+def test_another_process_that_takes_the_memory_causes_no_restart(member, caplog):
+    requests, _left = run_with_memory(
+        member, 3000, lambda uptime_s: 200 + uptime_s / 20, lambda now: max(8000 - 5 * now, 360)
+    )
+    assert requests == [] and "find the process that uses it" in caplog.text
+
+
+def test_a_burst_with_much_memory_left_causes_no_restart(member):
+    assert run_with_memory(member, 2000, lambda uptime_s: 50 if uptime_s < 200 else 480)[0] == []
+
+
+def test_no_restart_for_memory_while_a_member_is_down(member, caplog):
+    member.changes["node-3"] = {"height": None}
+    assert run_with_memory(member, 700, lambda uptime_s: 200 + uptime_s)[0] == []
+    assert "running out of memory. It has to wait: node-3 is down" in caplog.text
+
+
+def test_a_frozen_height_that_cannot_be_repaired_does_not_delay_the_restart(member):
+    member.changes["node-2"], member.address = IS_FROZEN, "http://da"
+    assert [cause for _at, cause, _to in run_with_memory(member, 700, lambda s: 200 + s)[0]] == [LOW_MEMORY]
+
+
+@pytest.mark.parametrize(
+    ("unusable", "successor"),
+    [([], "node-3"), (["node-3"], "node-1"), (NAMES, "node-3"), (["node-1", "node-3"], None)],
+    ids=["most memory", "can publish", "DA outage", "only the leader can publish"],
+)
+def test_a_leader_that_is_short_of_memory_hands_over(member, unusable, successor):
+    member.leader = "node-2"
+    for number, name in enumerate(NAMES):
+        member.changes[name] = {"memory_available_bytes": number, "da_node_usable": int(name not in unusable)}
+    requests, _left = run_with_memory(member, 700, lambda uptime_s: 200 + uptime_s)
+    assert [request[1:] for request in requests] == ([(LOW_MEMORY, successor)] if successor else [])

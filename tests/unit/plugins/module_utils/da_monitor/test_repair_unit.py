@@ -210,3 +210,19 @@ def test_a_leader_whose_clients_get_no_answer_needs_no_turn_and_records_the_tran
 def test_no_follower_restarts_while_the_leader_may_hand_over_without_a_turn(host, seconds, cause):
     host.changes["node-1"] = {"clients_unanswered_seconds": seconds}
     assert host.handle(cause=cause) == []
+
+
+@pytest.mark.parametrize(("rounds", "attempts"), [(1, 3), (4, 1)])
+def test_the_pause_grows_only_if_restarts_for_memory_come_close_together(host, rounds, attempts):
+    for _turn in range(4):
+        host.handle(cause=request.LOW_MEMORY)
+        host.clock.sleep(rounds * CYCLE_S)
+    assert backoff.read_backoff("chain").attempts == attempts
+
+
+@pytest.mark.parametrize(("pending", "steps"), [(2, ["close", "elect node-3", "restart", "open"]), (50, [])])
+def test_a_paused_leader_is_not_restarted_for_memory(host, pending, steps):
+    host.leader, host.clock.now = "node-2", TURN_AT_S + CYCLE_S
+    host.changes["node-2"] = {"da_submitted_height": TURN_AT_S + CYCLE_S - pending}
+    config = CONFIG._replace(profile={**CONFIG.profile, "pending_limit": 50})
+    assert host.handle(config, cause=request.LOW_MEMORY, successor="node-3") == steps

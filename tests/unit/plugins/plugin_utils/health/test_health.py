@@ -441,3 +441,14 @@ def test_a_rollback_to_another_member_asks_for_an_update_of_the_inventory() -> N
     result = closing(results)
     assert (findings(result), result["health"]["producer"]) == ([("inventory-outdated", None)], "node-2")
     assert closing({**results, "node-2": UNREACHABLE})["health"]["state"] == "degraded"
+
+
+@pytest.mark.parametrize(("is_on", "cause"), [(True, "has not restarted"), (False, "self-repair is off")])
+def test_members_that_are_short_of_memory_get_one_command(is_on, cause):
+    results = cluster(memory={"anonymous": 3 << 30, "available": 1 << 30})
+    results["node-1"] = member("node-1", memory={"anonymous": 2 << 30, "available": 1 << 30})
+    health = closing(results, settings={"evnode_self_repair": is_on})["health"]
+    low = [reason for reason in health["reasons"] if reason["id"] == "memory-low"]
+    assert [(reason["member"], reason["severity"]) for reason in low] == [("node-2", "notice"), ("node-3", "notice")]
+    assert "uses 3072 MiB of memory, and can get only 1024 MiB more" in low[0]["message"]
+    assert cause in low[0]["remedy"] and "-e evnode_restart=node-2,node-3 " in low[0]["remedy"]

@@ -8,9 +8,12 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.node_memory import (
+    NodeMemory,
+    read_node_memory,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import metrics
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.node_memory import NodeMemory, read_node_memory
 
 SLICE = "system.slice/system-node.slice"
 UNIT = f"{SLICE}/node@a.service"

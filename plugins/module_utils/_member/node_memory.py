@@ -21,6 +21,8 @@ from .._system.trusted_path import TrustedPath, join
 
 _CGROUPS = TrustedPath("/sys/fs/cgroup")
 _MAX_FILE_BYTES = 1 << 20
+LOW_SHARE = 0.7
+"""A node that uses this share of the memory that it can get needs a restart. The alert fires later, at 0.8."""
 
 
 class NodeMemory(t.NamedTuple):
@@ -28,6 +30,13 @@ class NodeMemory(t.NamedTuple):
 
     anonymous: int | None
     available: int | None
+
+    @property
+    def share(self) -> float:
+        """The part that the node uses of all memory that it can get; 0 if unknown."""
+        if not self.anonymous or self.available is None:
+            return 0.0
+        return self.anonymous / (self.anonymous + self.available)
 
 
 class _Layout(t.NamedTuple):

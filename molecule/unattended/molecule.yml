@@ -1,0 +1,5 @@
+---
+# What grows or breaks in months without an operator: memory, disks and the history of the DA node.
+verifier:
+  name: testinfra
+  directory: .
