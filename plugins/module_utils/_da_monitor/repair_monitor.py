@@ -15,6 +15,7 @@ from .._member.da_config import has_start_height
 from .._member.da_gap import is_reading_gap, read_uptime_s
 from .._node.da_blobs import read_blobs
 from .._node.da_client import DaSettings
+from .._node.da_history import find_lost_history
 from .._node.da_polling import is_polling
 from .._node.da_position import find_start_height
 from .._node.da_progress import included_height, submitted_height
@@ -210,6 +211,8 @@ class RepairMonitor:
             if self._access.is_usable:
                 raise HaError("its DA node works again")
             return start_height
+        if lost := find_lost_history(self._node, settings):
+            raise HaError(f"a restart would not help, because its DA node {lost}")
         if not is_polling(settings.address):
             raise HaError("it does not poll its DA node, so it would freeze again")
         if start_height is None:

@@ -14,6 +14,7 @@ from .._member.da_config import read_da_settings, read_proxy_variables
 from .._member.da_gap import is_reading_gap, read_uptime_s
 from .._member.da_start import read_start_height
 from .._node import da_client
+from .._node.da_history import find_lost_history
 from .._node.da_progress import included_height, read_progress, submitted_height
 from .._node.rpc import NodeClient, RpcError
 from .._system.as_account import NOBODY, Account, as_account
@@ -41,11 +42,23 @@ def read_da_status(rpc_address: str, member_unit: str | None, *, measures: bool 
         ).ok
     if member_unit:
         status["access"] = probe_member(member_unit)
-        if status.get("is_advancing") is False and _is_reading_gap(rpc_address, member_unit):
+        is_reachable = status["access"]["result"] != da_client.UNREACHABLE
+        if is_reachable and status["included_da_height"] and (lost := _find_lost_history(rpc_address, member_unit)):
+            status["lost_history"] = lost
+        elif status.get("is_advancing") is False and _is_reading_gap(rpc_address, member_unit):
             status["is_reading_gap"] = True
         if start_height := read_start_height(member_unit):
             status["start_height"] = start_height
     return status
+
+
+def _find_lost_history(rpc_address: str, unit: str) -> str | None:
+    try:
+        settings = read_da_settings(unit).with_proxy(read_proxy_variables(unit))
+        ask = functools.partial(find_lost_history, NodeClient(rpc_address), settings)
+        return request_unprivileged(unit_account(unit), ask, _PROBE_TIMEOUT_S)
+    except (HaError, OSError):
+        return None
 
 
 def _is_reading_gap(rpc_address: str, unit: str) -> bool:

@@ -24,8 +24,8 @@ MODULES = {
         "_member": """abandoned_block client_peers client_proxy da_config da_gap da_start da_window drain drain_mark
             election halt incomplete_copy maintenance member mode node_memory pause service_probe successor_rule
             unwind""",
-        "_node": """client_flags da_blobs da_client da_polling da_position da_progress egress_proxy execution flags
-            host_address http_client lag pending_limit quorum raft_probe raft_store rpc""",
+        "_node": """client_flags da_blobs da_client da_history da_polling da_position da_progress egress_proxy
+            execution flags host_address http_client lag pending_limit quorum raft_probe raft_store rpc""",
         "_system": """as_account daemon duties errors files host_port journal json_text lock masking namespaces
             nftables paths playbook process procfs service_account service_names socket_priority systemd tools trust
             trusted_path unfinished unit_file unit_properties unit_secrets unit_writer wait""",

@@ -60,9 +60,11 @@ class DaStatus(DaProgress, total=False):
     """``is_advancing`` is measured only if the included height lags, and ``is_reading_gap`` if it does not advance.
 
     Only cluster members have ``access``, and the ``start_height`` that is recorded for their next start.
+    ``lost_history``: how their DA node shows that it lacks what they have read from it.
     """
 
     access: DaAccess
+    lost_history: str
     start_height: int
     is_advancing: bool
     is_reading_gap: bool

@@ -172,6 +172,8 @@ DA_READ_ONLY = _declare("da-read-only", DEGRADED)
 DA_UNFUNDED = _declare("da-unfunded", DEGRADED)
 DA_CANNOT_SUBMIT = _declare("da-cannot-submit", DEGRADED)
 """A member could not publish as the leader"""
+DA_HISTORY_LOST = _declare("da-history-lost", DEGRADED)
+"""A member's DA node [lacks blocks](../operate/data-availability.md#lost-history) that the member has read from it"""
 DA_INCLUDED_BEHIND = _declare("da-included-behind", DEGRADED, NOTICE)
 """A member's [DA-included height](../operate/data-availability.md#frozen-included-height) is frozen. Only a notice
 unless the member prunes blocks"""

@@ -57,6 +57,17 @@ DA_INCLUDED_BEHIND = declare_rule(
     "of `da-not-publishing`. A height that rises within 8 s is catching up, and is not reported.",
     remedy=f"see {MANUAL}#frozen-included-height",
 )
+DA_HISTORY_LOST = declare_rule(
+    "da-history-lost",
+    WARN,
+    why="After a reset of the DA network, or with the address of another network, the chain's earlier blocks are not "
+    "on the DA layer. ev-node does not publish them again.",
+    evidence="the DA node's head, and its blobs at the DA height of the member's last included block. A height that "
+    "the DA node has pruned does not count.",
+    message="Its DA node {found}. The DA node was reset or belongs to another network, so it lacks earlier blocks",
+    remedy="restore the DA node's data, or set da.address to a DA node of the chain's network. Restarting the member "
+    f"does not help. See {MANUAL}#lost-history",
+)
 DA_UNREAD = declare_rule(
     "da-unread",
     WARN,
@@ -124,7 +135,9 @@ def check_node(
         yield DA_NOT_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}", message=message)
     elif is_producer:
         yield DA_PUBLISHING(name, "recent submissions", f"submitted up to {da['submitted']}")
-    if is_frozen(da, settings) or da["included"] < missed:
+    if lost := da.get("lost_history"):
+        yield DA_HISTORY_LOST(name, "the blocks that the member has read from its DA node", lost)
+    elif is_frozen(da, settings) or da["included"] < missed:
         yield _included_behind(name, status, da, settings, repairs_itself=repairs_itself)
 
 
@@ -142,7 +155,9 @@ def is_inclusion_behind(progress: DaProgress, settings: Mapping[str, object]) ->
 
 
 def is_frozen(status: DaStatus, settings: Mapping[str, object]) -> bool:
-    return is_inclusion_behind(status, settings) and not (status.get("is_advancing") or status.get("is_reading_gap"))
+    """Return whether the DA-included height has stopped in a way that a restart can repair."""
+    has_other_cause = status.get("is_advancing") or status.get("is_reading_gap") or status.get("lost_history")
+    return is_inclusion_behind(status, settings) and not has_other_cause
 
 
 def inclusion_lag_s(status: Status | None) -> float:

@@ -16,7 +16,7 @@ from .._config.timings import HEARTBEAT, duration_ms, timings
 from .._findings.finding import BLOCK, NOTICE, WARN, format_table
 from .._findings.typed_command import typed_command
 from .._health.clients import client_reasons
-from .._health.da import DA_INCLUDED_BEHIND, check_da_health, node_settings
+from .._health.da import DA_HISTORY_LOST, DA_INCLUDED_BEHIND, check_da_health, node_settings
 from .._health.da_access import MANUAL
 from .._health.health import format_reasons
 from .._health.reach import answer_reasons
@@ -110,7 +110,7 @@ def check_da_before_drill(run: Run) -> DaDrill:
     problems = [
         result._replace(severity=BLOCK)
         for result in check_da_health(statuses, settings)
-        if result.severity == WARN and result.id != DA_INCLUDED_BEHIND.id
+        if result.severity == WARN and result.id not in (DA_INCLUDED_BEHIND.id, DA_HISTORY_LOST.id)
     ]
     if problems:
         raise HaError(f"A drill needs members that can all publish. No failure was injected.\n{format_table(problems)}")

@@ -240,7 +240,9 @@ def _describe_update(run: Run) -> str:
 
 def _nothing_to_apply(run: Run) -> str:
     if run.settings.get("evnode_repair_da"):
-        return "Nothing to repair: no DA-included height is frozen. To force it, add -e evnode_restart=NAME."
+        return (
+            "Nothing to repair: no restart would help a DA-included height. To force one, add -e evnode_restart=NAME."
+        )
     members = "running member" if run.result(Result.RESTART_SCOPE)["down"] else "member"
     return f"Nothing to apply: no {members} needs a restart. To restart them anyway, add -e evnode_restart=all."
 

@@ -40,6 +40,7 @@ class Member(FakeCluster):
         super().__init__(clock)
         self.config, self.address, self.backoff = CONFIG, "http://evnode-poll@da", Backoff()
         self.is_pinned = self.is_pruned = self.has_recovered = self.is_reading = False
+        self.lost_history = None
         self.memory, self.started_at = NodeMemory(None, None), 0.0
         self.requests: list[tuple[int, str, str | None]] = []
 
@@ -81,6 +82,7 @@ def member(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock) -> Member:
         "read_backoff": lambda _unit: fake.backoff,
         "has_start_height": lambda _unit: fake.is_pinned,
         "find_start_height": lambda *_arguments: 7,
+        "find_lost_history": lambda *_arguments: fake.lost_history,
         "read_blobs": fake.read_blobs,
         "read_uptime_s": lambda _unit: 0,
         "is_reading_gap": lambda *_arguments: fake.is_reading,
@@ -138,6 +140,7 @@ def test_a_member_that_has_just_returned_costs_the_turn(member: Member) -> None:
         ("is_pinned", True, "da.start_height is set"),
         ("is_reading", True, "may still be reading"),
         ("is_pruned", True, "below Tail"),
+        ("lost_history", "is at DA height 3", "would not help, because its DA node is at DA height 3"),
         ("config", CONFIG._replace(start_files=[("/nonexistent/key", os.R_OK)]), "could not start again"),
         ("backoff", Backoff(7, 0.0), "repair 7 has not helped"),
         ("node_id", "of-a-later-cluster", ""),
@@ -164,6 +167,11 @@ def test_a_leader_hands_over_only_to_a_member_without_its_problem(
     member.leader = "node-2"
     member.changes.update(dict.fromkeys(["node-2", *others], problem))
     assert member.run(150) == ([] if "node-3" in others else [(TURN_AT_S + CYCLE_S, cause, "node-3")])
+
+
+def test_a_leader_that_cannot_publish_to_a_reset_da_node_hands_over(member):
+    member.leader, member.changes["node-2"], member.lost_history = "node-2", CANNOT_PUBLISH, "is at DA height 3"
+    assert member.run(150) == [(TURN_AT_S + CYCLE_S, NOT_PUBLISHING, "node-1")]
 
 
 def test_no_election_if_the_shared_da_node_is_back_before_the_leaders_next_probe(member: Member) -> None:

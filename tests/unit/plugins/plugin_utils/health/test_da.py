@@ -100,3 +100,11 @@ def test_the_operator_is_not_asked_for_what_self_repair_is_about_to_do(settings,
         asks_for_repair,
         not asks_for_repair,
     )
+
+
+@pytest.mark.parametrize("lag_s", [5.0, 700.0])
+def test_a_da_node_that_has_lost_its_history_is_one_finding_without_a_restart(lag_s):
+    lost = {**CAN_PUBLISH, "include_lag_s": lag_s, "lost_history": "is at DA height 3"}
+    result = closing({**cluster(da=CAN_PUBLISH), "node-3": member("node-3", da=lost)})
+    assert (result["health"]["state"], findings(result)) == ("degraded", [("da-history-lost", "node-3")])
+    assert "Its DA node is at DA height 3." in result["lines"][0] and "ansible-playbook" not in result["lines"][1]
