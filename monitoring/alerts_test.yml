@@ -583,3 +583,30 @@ tests:
                 The node on m2 has 100MiB of memory left. Run
                 ansible-playbook evnode.sequencer_ha.restart -i inventory -e evnode_restart=all
               runbook_url: docs/troubleshoot/alerts.md#evnodememorylow
+  # Disks of 100 GiB. m1 loses 1 GiB an hour and is full after 30 hours, m2 grows ten times slower, and m3 is nearly full.
+  - name: a disk that fills steadily
+    interval: 1m
+    input_series:
+      - {series: 'evnode_ha_disk_size_bytes{instance="m1", path="/data"}', values: 107374182400x480}
+      - {series: 'evnode_ha_disk_available_bytes{instance="m1", path="/data"}', values: 32212254720-17895697x480}
+      - {series: 'evnode_ha_disk_size_bytes{instance="m2", path="/data"}', values: 107374182400x480}
+      - {series: 'evnode_ha_disk_available_bytes{instance="m2", path="/data"}', values: 32212254720-1789569x480}
+      - {series: 'evnode_ha_disk_size_bytes{instance="m3", path="/run"}', values: 107374182400x480}
+      - {series: 'evnode_ha_disk_available_bytes{instance="m3", path="/run"}', values: 1073741824x30 53687091200x450}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: EvnodeDiskFilling}
+      - eval_time: 20m
+        alertname: EvnodeDiskFilling
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: m3, path: /run}
+            exp_annotations:
+              summary: The disk with /run on m3 will soon be full (1GiB free)
+              runbook_url: docs/troubleshoot/alerts.md#evnodediskfilling
+      - {eval_time: 5h, alertname: EvnodeDiskFilling}
+      - eval_time: 7h
+        alertname: EvnodeDiskFilling
+        exp_alerts:
+          - exp_labels: {severity: ticket, instance: m1, path: /data}
+            exp_annotations:
+              summary: The disk with /data on m1 will soon be full (23GiB free)
+              runbook_url: docs/troubleshoot/alerts.md#evnodediskfilling

@@ -10,6 +10,7 @@ import contextlib
 import time
 import typing as t
 
+from .._member import disks
 from .._member.da_config import read_da_settings, read_proxy_variables
 from .._node.da_client import DaSettings
 from .._node.execution import ExecutionClient
@@ -63,6 +64,7 @@ def _list_duties(config: MonitorConfig) -> dict[str, tuple[t.Callable[[], None],
     probe = access.AccessProbe(config.unit, read_settings, config.repair.turns.slot_blocks if config.repair else None)
     if config.has_metrics:
         duties["DA probe"] = probe.poll, access.POLL_INTERVAL_S
+        duties["disk space check"] = lambda: disks.publish(config.unit), disks.POLL_INTERVAL_S
     if node and config.has_metrics and config.pending_limit:
         pause = pause_probe.PauseProbe(config.unit, node, config.pending_limit, read_settings)
         duties["DA probe during a pause"] = pause.poll, pause_probe.POLL_INTERVAL_S

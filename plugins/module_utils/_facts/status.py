@@ -11,13 +11,12 @@ import hashlib
 import json
 import math
 import os
-import shutil
 import time
 import types
 import typing as t
 from collections.abc import Callable, Mapping, Sequence
 
-from .._member import crash_loop, seal
+from .._member import crash_loop, disks, seal
 from .._member.abandoned_block import is_head_rejected
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
 from .._member.halt import read_halt
@@ -364,11 +363,10 @@ def _read_last_error(reading: _Reading, unit: str, run: Runner, *, is_failing: b
 
 
 def _read_disk(unit: str, home: str | None) -> DiskSpace | None:
-    """Return the fullest of the file systems with the node's home and its block store."""
-    paths = filter(None, [home, read_link(join(CONFIG_DIR, unit, "single", "store"))])
-    usages = {path: shutil.disk_usage(path) for path in paths if os.path.isdir(path)}
-    path = min(usages, key=lambda path: usages[path].free, default=None)
-    return {"path": path, "free": usages[path].free, "total": usages[path].total} if path else None
+    """Return the fullest file system. Without a record, only those of the node's home and block store are known."""
+    paths = filter(None, [read_link(join(CONFIG_DIR, unit, "single", "store")), home])
+    own = [os.path.realpath(path) for path in paths if os.path.isdir(path)]
+    return disks.find_fullest([*own, *disks.read_directories(unit).paths])
 
 
 def _wait_for_height(query: StatusQuery, height: int, run: Runner) -> None:

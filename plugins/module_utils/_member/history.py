@@ -191,25 +191,22 @@ class HistoryRecord:
         """The lowest block that can be compared, once it is known."""
 
     def update(self) -> str:
-        """Compare the new blocks and some old ones. Return a problem for the log, or an empty string."""
+        """Compare the new blocks and some old ones. Return a problem for the log, or an empty string.
+
+        Raises FileError if the progress cannot be saved.
+        """
         try:
             unread = self._compare()
         except HaError:
             return ""  # the node is down, which the member's status already shows
-        return self._write() or (f"Orphaned blocks are not detected: {unread}" if unread else "")
+        self._write()
+        return f"Orphaned blocks are not detected: {unread}" if unread else ""
 
-    def _write(self) -> str:
+    def _write(self) -> None:
         if not self._path or self.history is None or not _is_worth_writing(self.history, self._written):
-            return ""
-        try:
-            write_atomic(self._path, json.dumps(self.history.as_dict()).encode(), mode=0o600)
-        except (FileError, OSError) as exc:
-            return (
-                f"Could not record which blocks were compared: {exc}. The node is not affected, but the check for "
-                f"orphaned blocks cannot save its progress. Check the disk of {self._path}"
-            )
+            return
+        write_atomic(self._path, json.dumps(self.history.as_dict()).encode(), mode=0o600)
         self._written = self.history
-        return ""
 
     def _compare(self) -> str | None:
         height = max(self._node.state()["height"], 1)

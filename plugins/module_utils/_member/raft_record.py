@@ -44,8 +44,8 @@ class RaftRecord:
         self._members = members if cluster == logs.cluster else {}
         self._written = dict(self._members)
 
-    def update(self) -> str:
-        """Query every member and save any higher index. Return why the write failed, or an empty string."""
+    def update(self) -> None:
+        """Query every member and save any higher index. Raises FileError."""
         for node_id, address in self._logs.members.items():
             with contextlib.suppress(RaftProbeError):
                 member = query_member(address)
@@ -53,17 +53,13 @@ class RaftRecord:
                 if member.node_id == node_id and member.last_index > highest:
                     self._members[node_id] = {"index": member.last_index, "at": int(self._now())}
         if self._members == self._written:
-            return ""
+            return
         record = {"cluster": self._logs.cluster, "members": self._members}
         try:
             write_atomic(self._path, json.dumps(record, sort_keys=True).encode(), mode=0o600)
         except (FileError, OSError) as exc:
-            return (
-                f"Could not record the highest indexes of the Raft logs: {exc}. The node is not affected, but after "
-                f"an outage a member that was restored from a backup may go undetected. Check the disk of {self._path}"
-            )
+            raise FileError(f"{exc}. After an outage, a member with an outdated Raft log may go undetected") from exc
         self._written = dict(self._members)
-        return ""
 
 
 def state_directory(unit: str) -> str:

@@ -16,6 +16,7 @@ from .._system.json_text import parse_json
 from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.service_account import service_account
+from . import disks
 from . import mode as _mode
 from .store import locate
 
@@ -59,6 +60,8 @@ def _find_problems(member: Member, run: Runner) -> Iterator[str]:
     node, owner = member.profile, service_account(member.profile, run=run)
     for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
         yield f"{path} is missing. Run {playbook_command('repair')} to restore it"
+    if full_disk := disks.find_start_problem(member.unit, member.config_dir):
+        yield f"it has {full_disk}"
     checked = list_start_files(member)
 
     def refused() -> list[str]:

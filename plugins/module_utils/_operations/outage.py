@@ -14,6 +14,7 @@ import typing as t
 from collections.abc import Iterator
 
 from .._handover.settings import under_way
+from .._member import disks
 from .._member import mode as _mode
 from .._member.halt import is_halted
 from .._member.incomplete_copy import checkpoint_service, marker_path
@@ -47,7 +48,10 @@ def report(
         "cluster": _mode.cluster_number(unit, state_dir=state_dir),
         "log": _last_raft_index(unit, state_dir),
         "recorded": highest_indexes(unit),
-        "obstacles": list(_find_start_blockers(unit, join(state_dir, unit), run_dir, run)),
+        "obstacles": [
+            *_find_start_blockers(unit, join(state_dir, unit), run_dir, run),
+            *filter(None, [disks.find_start_problem(unit, config_dir)]),
+        ],
     }
 
 

@@ -22,6 +22,7 @@ from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.errors import HaError
+from .._system.files import FileError
 from .._system.paths import raft_firewall_name
 from .._system.playbook import playbook_command
 from .._system.process import run as _run
@@ -146,6 +147,7 @@ def restart_if_needed(
     peer_indexes: list[int] = []
     active = False
     warnings: list[str] = []
+    unrecorded: set[str] = set()
     transfer = None
     is_leader = bool(role and role.get("is_leader"))
     if is_leader and not member.leader_too:
@@ -165,6 +167,15 @@ def restart_if_needed(
         if check:
             return RestartResult(bool(reason), reason, 0, is_leader, 0.0)
 
+        def record(event: str, facts: t.Mapping[str, object]) -> None:
+            try:
+                journal.append(member.journal, member.run, event, facts)
+            except FileError as exc:
+                if active:
+                    raise
+                # A stopped member must not stay down for the sake of a journal entry.
+                unrecorded.add(f"The start of {member.name} was not recorded: {exc.message}")
+
         def restart(active: bool) -> tuple[int, float]:
             _restart_service(member, active, run, clock)
             return catch_up()
@@ -173,7 +184,7 @@ def restart_if_needed(
             return wait_until_caught_up(member, max(peer_indexes, default=0), node, run, clock)
 
         if reason:
-            journal.append(member.journal, member.run, "settling", {"reason": reason, "level_peers": len(peer_indexes)})
+            record("settling", {"reason": reason, "level_peers": len(peer_indexes)})
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
         if reason and is_leader:
             stops_client = _find_outdated_client(member, run) is not None
@@ -190,9 +201,9 @@ def restart_if_needed(
         reopen_ports(member.unit, run=run)
     if reason:
         wait_for_backlog(member, node, clock)
-        journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
+        record("settled", {"height": height, "seconds": round(seconds, 3)})
     is_leader = bool((_read_raft_role(node) or {}).get("is_leader"))
-    return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), warnings, times)
+    return RestartResult(bool(reason), reason, height, is_leader, round(seconds, 3), [*warnings, *unrecorded], times)
 
 
 @contextlib.contextmanager

@@ -10,13 +10,22 @@ import os
 import typing as t
 
 from .._da_monitor.backoff import backoff_path
+from .._member import disks
 from .._member.client_proxy import read_proxy
 from .._member.history import history_path
 from .._member.raft_record import record_path
 from .._system import systemd
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK
-from . import da_monitor_service, gone_peer_service, guard_service, needrestart, repair_service, watch_service
+from . import (
+    da_monitor_service,
+    directories,
+    gone_peer_service,
+    guard_service,
+    needrestart,
+    repair_service,
+    watch_service,
+)
 from .install import InstallResult, install_services, remove_services
 
 if t.TYPE_CHECKING:
@@ -31,8 +40,9 @@ _OTHERS = (gone_peer_service, guard_service, repair_service, da_monitor_service)
 
 def install(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
     """Install and start all services, and return the changes."""
+    recorded = directories.install(member, check=check)
     installed = _install_with_watch(member, _OTHERS, check, run, clock)
-    return [*installed.changes, *needrestart.install(member, check=check)]
+    return [*recorded, *installed.changes, *needrestart.install(member, check=check)]
 
 
 def update(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SYSTEM_CLOCK) -> list[str]:
@@ -40,7 +50,7 @@ def update(member: Member, *, check: bool, run: Runner = _run, clock: Clock = SY
     if not os.path.exists(watch_service.locate(member).unit):
         return []
     others = [service for service in _OTHERS if os.path.exists(service.locate(member).unit)]
-    return _install_with_watch(member, others, check, run, clock).changes
+    return [*directories.install(member, check=check), *_install_with_watch(member, others, check, run, clock).changes]
 
 
 def install_watch(member: Member, *, check: bool) -> list[str]:
@@ -86,6 +96,7 @@ def remove(member: Member, *, check: bool, run: Runner = _run) -> list[str]:
         record_path(member.unit),
         history_path(member.unit),
         backoff_path(member.unit),
+        disks.record_path(member.unit, member.config_dir),
         needrestart.exclusion_path(member.unit),
     )
     return remove_services(services, records=records, check=check, run=run)

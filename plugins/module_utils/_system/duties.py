@@ -29,6 +29,7 @@ LOG_INTERVAL_S = 60.0
 REPORTED_FOR_S = 600.0
 """How long a failure stays visible. Most polls have nothing to do, so a later success proves little."""
 _FILE = "failed_duties.json"
+_REPORT = "error report"
 _MAX_BYTES = 1 << 16
 
 logger = logging.getLogger(__name__)
@@ -57,9 +58,18 @@ class DutyErrors:
         with self._lock:
             recent = {duty: error for duty, (at, error) in self._errors.items() if at > oldest}
         if self._directory and recent != self._published:
-            with self.catch("error report"):
-                write_atomic(join(self._directory, _FILE), json.dumps(recent).encode(), mode=0o644)
-                self._published = recent
+            with self.catch(_REPORT):
+                self._write(recent)
+
+    def _write(self, recent: dict[str, str]) -> None:
+        path, self._published = join(self._directory, _FILE), None
+        try:
+            write_atomic(path, json.dumps(recent).encode(), mode=0o644)
+        except (HaError, OSError):
+            # An empty file needs no space, and the previous report would show a healthy service.
+            os.close(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW, 0o644))
+            raise
+        self._published = recent
 
     def _record(self, duty: str, exc: Exception) -> None:
         now, error = self._clock.monotonic(), type(exc).__name__
@@ -81,6 +91,8 @@ def read_failed_duties(kind: str, unit: str) -> dict[str, str] | None:
     content = read_bytes(path, max_bytes=_MAX_BYTES, follow_link=False)
     if content is None:
         return None
+    if not content:
+        return {_REPORT: f"a write to {path}, probably with No space left on device"}
     try:
         return {printable(duty): printable(str(error)) for duty, error in parse_json(content).items()}
     except (ValueError, AttributeError):

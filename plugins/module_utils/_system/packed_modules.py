@@ -21,9 +21,9 @@ MODULES = {
         "_da_monitor": """access backoff client_repair config members memory pause_probe position repair_monitor
             repair_unit request service service_monitor turns""",
         "_handover": "protocol settings",
-        "_member": """abandoned_block client_peers client_proxy da_config da_gap da_start da_window drain drain_mark
-            election halt incomplete_copy maintenance member mode node_memory pause service_probe successor_rule
-            unwind""",
+        "_member": """abandoned_block client_peers client_proxy da_config da_gap da_start da_window disks drain
+            drain_mark election halt incomplete_copy maintenance member mode node_memory pause service_probe
+            successor_rule unwind""",
         "_node": """client_flags da_blobs da_client da_history da_polling da_position da_progress egress_proxy
             execution flags host_address http_client lag pending_limit quorum raft_probe raft_store rpc""",
         "_system": """as_account daemon duties errors files host_port journal json_text lock masking namespaces
@@ -71,8 +71,8 @@ MODULES = {
     "_watch.daemon": {
         "_da_monitor": "access backoff pause_probe",
         "_facts": "installed kernel port protections raft_reference reach",
-        "_member": """client_peers client_proxy drain_mark guard_state halt history incomplete_copy leader_events
-            maintenance mode node_memory proxy_probe raft_record service_probe store successor""",
+        "_member": """client_peers client_proxy disks drain_mark guard_state halt history incomplete_copy
+            leader_events maintenance mode node_memory proxy_probe raft_record service_probe store successor""",
         "_node": """da_blobs da_client da_polling da_progress egress_proxy execution flags header_hash http_client
             lag pending_limit raft_probe raft_store rpc""",
         "_system": """as_account daemon duties errors files host_port journal json_text lock masking namespaces

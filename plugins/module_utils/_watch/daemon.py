@@ -123,7 +123,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
         tasks.append(poll_forever("term log", TermLog(config, config.raft_logs["cluster"]).poll, TERM_POLL_INTERVAL_S))
     if config.raft_logs and state_directory:
         record = RaftRecord(state_directory, RaftLogs(**config.raft_logs))
-        tasks.append(poll_forever("Raft index record", _log_new_errors(record.update), _RECORD_INTERVAL_S))
+        tasks.append(poll_forever("Raft index record", record.update, _RECORD_INTERVAL_S))
     await asyncio.gather(*tasks)
 
 

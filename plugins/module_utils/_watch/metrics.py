@@ -13,6 +13,7 @@ import typing as t
 
 from .._da_monitor import access as da_monitor
 from .._da_monitor.backoff import read_backoff
+from .._member import disks
 from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
 from .._member.maintenance import is_kept_stopped
 from .._member.node_memory import read_node_memory
@@ -59,6 +60,8 @@ HELP = {
     "run_lock_age_seconds": f"Time since a run last renewed its lock on this member. It expires at {lock.EXPIRY_S}.",
     "memory_anonymous_bytes": "Anonymous memory of the processes in the node's unit.",
     "memory_available_bytes": "How much more memory the node can get from the host, within its cgroup limits.",
+    "disk_available_bytes": "Free space on a file system that the node, its execution client or a service writes to.",
+    "disk_size_bytes": "Size of that file system.",
     "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
     "maintenance": "1 if this member is stopped for maintenance, or by a halt of the chain.",
@@ -182,6 +185,11 @@ def render_metrics(
     for (peer, target), is_open in reach.reachable.items() if reach else ():
         port_labels = f'peer="{_escape_label(peer)}",port="{target.port}",purpose="{target.purpose}"'
         series.setdefault("port_reachable", {})[port_labels] = int(is_open)
+    with contextlib.suppress(*_READ_ERRORS):
+        for disk in disks.read_for_metrics(config.unit):
+            path_label = f'path="{_escape_label(disk["path"])}"'
+            series.setdefault("disk_available_bytes", {})[path_label] = disk["free"]
+            series.setdefault("disk_size_bytes", {})[path_label] = disk["total"]
     for kind in DAEMONS:
         with contextlib.suppress(*_READ_ERRORS):
             if (failed := read_failed_duties(kind, config.unit)) is not None:

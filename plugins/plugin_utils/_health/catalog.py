@@ -83,8 +83,8 @@ NO_SUDO = _declare("no-sudo", DEGRADED, NOTICE)
 ADDRESS_CHANGED = _declare("address-changed", DEGRADED)
 """A member's host [no longer has its address](../operate/members.md#change-a-members-address) in the cluster"""
 DISK_FULL = _declare("disk-full", DEGRADED, NOTICE)
-"""The disk of a block store has under 2 GiB and under 5 % free, or Ansible has no space to run a module. Only a notice
-on a host that is not a member"""
+"""A [disk](../operate/monitoring.md#disk-space) of the node, its execution client or the services has under 2 GiB and
+under 5 % free, or Ansible has no space to run a module"""
 MEMORY_LOW = _declare("memory-low", NOTICE)
 """A member's node uses over 70 % of the [memory](../operate/self-repair.md#memory) that it can get"""
 PRUNING_TOO_SHORT = _declare("pruning-too-short", DEGRADED)

@@ -10,6 +10,7 @@ import typing as t
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timezone
 
+from ...module_utils._member.disks import is_low
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
@@ -19,6 +20,7 @@ from .._findings.finding import ALL, DEGRADED, DOWN, HEALTHY, NOTICE, Finding, R
 from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
 from .._run.cluster_end import find_cluster_end
+from .._run.connection_errors import is_disk_full
 from .._run.members import hosts_from
 from .._run.reference import describe_inventory_edit, find_recorded_sequencer
 from .._run.registered import Result
@@ -44,7 +46,6 @@ from .run_lock import lock_reasons, unfinished_reasons
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
-_LOW_BYTES = 2 << 30
 _LABELS = {DOWN: "ERROR", DEGRADED: "WARNING", NOTICE: "NOTE"}
 
 
@@ -104,7 +105,7 @@ def low_disks(_run: Run, statuses: Mapping[str, Status], _producer: str | None) 
     """Members grow at the same rate, so equal disks fill up together. A node that has failed has its own finding."""
     for name, status in statuses.items():
         disk = status.get("disk")
-        if disk and status["height"] and not status["crashes"] and disk["free"] < min(_LOW_BYTES, disk["total"] / 20):
+        if disk and status["height"] and not status["crashes"] and is_low(disk):
             message = f"The disk with {disk['path']} has only {disk['free'] >> 20} MiB free."
             yield catalog.DISK_FULL(name, message, "Free space or enlarge that disk, before the node fails.")
 
@@ -266,9 +267,19 @@ def _collect_findings(
     ]
     findings = list(explain_pause(run, hosts.statuses, findings))
     findings = [each for each in findings if not _follows_from_member_problem(each, problems)]
+    findings = _without_write_errors_of_full_disks(findings)
     if find_other_units(hosts.statuses):
         findings = [each for each in findings if each.id in (catalog.WRONG_UNIT.id, catalog.UNKNOWN_SETTING.id)]
     return sorted(findings, key=lambda finding: list(_LABELS).index(finding.severity))
+
+
+def _without_write_errors_of_full_disks(findings: Sequence[Finding]) -> list[Finding]:
+    full = {each.member for each in findings if each.id == catalog.DISK_FULL.id}
+    return [
+        each
+        for each in findings
+        if not (each.id == catalog.SERVICE_DUTIES.id and each.member in full and is_disk_full(each.message))
+    ]
 
 
 def _follows_from_member_problem(finding: Finding, problems: Mapping[str, Finding | None]) -> bool:
@@ -277,6 +288,8 @@ def _follows_from_member_problem(finding: Finding, problems: Mapping[str, Findin
         return False
     if problem.id == catalog.ADDRESS_CHANGED.id:  # its proxy, its firewall and its files all have the old one
         return finding.severity != DOWN and finding.id not in (problem.id, catalog.DISK_FULL.id)
+    if problem.id == catalog.DISK_FULL.id:
+        return finding.id == problem.id and finding != problem
     # A node that keeps crashing can exit or start between two queries of one reading.
     is_crashing = problem.id in (catalog.CRASH_LOOP.id, catalog.ABANDONED_BLOCK.id)
     return is_crashing and finding.id in (catalog.DA_UNREAD.id, catalog.RESTART_PENDING.id)

@@ -13,6 +13,7 @@ import re
 import typing as t
 from collections.abc import Collection, Mapping
 
+from ...module_utils._member.disks import is_full
 from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
@@ -29,7 +30,6 @@ from .catalog import CHECK_JOURNAL, HealthRule
 _PROPAGATION_S = 1.0
 REPLACE_HINT = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 ADDRESS_HINT = "If the host has a new address, correct the inventory."
-_FULL_BYTES = 64 << 20
 # By the texts in which ev-node, Go and the kernel report each cause.
 _REMEDIES = (
     ("address already in use", "Stop the other process on that port, which 'ss -ltnp' shows."),
@@ -210,8 +210,9 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
     if "maintenance" in status and status["maintenance"]["is_on"] and not status["unit_active"]:
         return maintenance_finding(name)
     is_down = status["crashes"] or status["unit_active"] is False or status["height"] is None
-    if is_down and (disk := status.get("disk")) and disk["free"] < min(_FULL_BYTES, disk["total"] / 100):
-        message = f"{name} is down, and the disk with {disk['path']} is full.{quote_last_error(status)}"
+    if (is_down or "execution" in status["reasons"]) and (disk := status.get("disk")) and is_full(disk):
+        subject = name if is_down else "Its execution client"
+        message = f"{subject} is down, and the disk with {disk['path']} is full.{quote_last_error(status)}"
         remedy = (
             f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command('repair')}"
         )

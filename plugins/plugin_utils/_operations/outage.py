@@ -41,7 +41,7 @@ class Report(t.NamedTuple):
     recorded: Mapping[str, int] = types.MappingProxyType({})
     """By member, this one included, the highest ``log`` that this host has recorded in the cluster of this number."""
     obstacles: Sequence[str] = ()
-    """What prevents a start, as text: a fence, handover, promise, checkpoint or incomplete copy."""
+    """What prevents a start, as text: a fence, handover, promise, checkpoint, incomplete copy or full disk."""
 
 
 class StartDecision(t.NamedTuple):

@@ -23,6 +23,7 @@ pytestmark = pytest.mark.skipif(not shutil.which("promtool"), reason="needs prom
 RULES = {rule["alert"]: rule for rule in yaml.safe_load(render_alerts("c", 1, 1, 60))["groups"][0]["rules"]}
 STEP_S = 5
 PORT = 'port_reachable,peer="node-2",port="7676",purpose="p2p"'
+DISK = 'disk_available_bytes,path="/data"'
 DUTIES, CHECKPOINT = 'service_failed_duties,service="guard"', 'checkpoint,height="100"'
 
 
@@ -32,6 +33,7 @@ def scrape(now, *, is_up=True, leads=False, fault=None):
     values |= {"unguarded_height": 0, "proxy_serving": 1, "clients_unanswered_seconds": 0, PORT: 1, DUTIES: 0}
     values['port_reachable,peer="node-2",port="5001",purpose="raft"'] = 1
     values |= {"client_up": 1, "client_height": 1000 + now, "da_can_publish": 1, "da_balance_utia": 10**9}
+    values |= {DISK: 2**39, 'disk_size_bytes,path="/data"': 2**40}
     if is_up:
         values |= {"up": 1, "leader": int(leads), "height": 1000 + now, "last_block_seconds": now, CHECKPOINT: 7}
         values |= {"fork_height": 0, "raft_index": 3 * now, "raft_term": 2}
@@ -94,6 +96,7 @@ FAULTS = {
     "EvnodeMemberDown": (3, {"up": 0}),
     "EvnodeMemberLags": (4, {"height": 9}),
     "EvnodeMemoryLow": (11, {"memory_available_bytes": 2**28}),
+    "EvnodeDiskFilling": (16, {DISK: 2**30}),
     "EvnodeClientDown": (3, {"client_up": 0}),
     "EvnodeClientLags": (4, {"client_height": 9}),
     "EvnodeDaCannotPublish": (3, {"da_can_publish": 0}),

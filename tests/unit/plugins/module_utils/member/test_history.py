@@ -252,5 +252,6 @@ def test_a_full_disk_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 
     monkeypatch.setattr(_history, "write_atomic", fail)
     record = HistoryRecord(t.cast(NodeClient, FakeStore(5)), str(tmp_path))
-    assert "No space left" in record.update()
+    with pytest.raises(OSError, match="No space left"):
+        record.update()
     assert record.history == History(1, 5)

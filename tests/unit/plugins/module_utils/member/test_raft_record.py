@@ -14,6 +14,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import raft_record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.raft_record import RaftLogs, RaftRecord
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import FileError
 
 LOGS = RaftLogs(3, {"node-1-3": "10.0.0.1:5001", "node-2-3": "10.0.0.2:5001"})
 
@@ -53,7 +54,7 @@ def highest(directory: Path) -> dict[str, int]:
 def test_the_highest_index_of_each_member_is_kept(members: Members, directory: Path) -> None:
     record = RaftRecord(str(directory), LOGS, now=lambda: 1766375000.9)
     members.put("node-1-3", 1234)
-    assert record.update() == ""
+    record.update()
     assert json.loads((directory / "raft-logs.json").read_text()) == {
         "cluster": 3,
         "members": {"node-1-3": {"index": 1234, "at": 1766375000}},
@@ -109,9 +110,10 @@ def test_a_full_disk_keeps_the_last_record_and_is_reported(
 
     with monkeypatch.context() as full:
         full.setattr(os, "fsync", fail)
-        assert "No space left" in record.update()
+        with pytest.raises(FileError, match="No space left"):
+            record.update()
     assert highest(directory) == {"node-1-3": 5}
-    assert record.update() == ""
+    record.update()
     assert highest(directory) == {"node-1-3": 6}
 
 
@@ -123,7 +125,7 @@ def test_a_corrupt_record_counts_as_empty(members: Members, directory: Path, con
     (directory / "raft-logs.json").write_text(content)
     assert highest(directory) == {}
     members.put("node-1-3", 5)
-    assert RaftRecord(str(directory), LOGS).update() == ""
+    RaftRecord(str(directory), LOGS).update()
     assert highest(directory) == {"node-1-3": 5}
 
 

@@ -28,7 +28,7 @@ class FakeHost:
         self.directory = directory
         profile = {
             "unit": "chain", "rpc_address": "127.0.0.1:1", "execution": None, "block_time_s": 1.0, "user": "evnode",
-            "group": "chains", "db_path": "/home/chain/data",
+            "group": "chains", "home": "/home/chain", "db_path": "/home/chain/data",
         }  # fmt: skip
         members = [
             {"name": f"node-{n}", "node_id": f"{n}-2", "raft_address": f"127.0.0.{n}:1", "address": "127.0.0.1"}

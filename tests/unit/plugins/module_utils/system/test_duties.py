@@ -60,6 +60,17 @@ def test_a_report_that_cannot_be_written_is_retried(guard, tmp_path):
     assert list(duties.read_failed_duties("guard", "chain")) == ["error report"]
 
 
+def test_a_full_disk_does_not_leave_the_last_healthy_report(guard, monkeypatch):
+    guard.errors.publish()
+    guard.run_once("store flush", mock.Mock(side_effect=OSError))
+    with monkeypatch.context() as full:
+        full.setattr(duties, "write_atomic", mock.Mock(side_effect=OSError("No space left on device")))
+        guard.errors.publish()
+    assert 'evnode_ha_service_failed_duties{service="guard"} 1' in metrics.render_metrics(CONFIG)
+    guard.errors.publish()
+    assert list(duties.read_failed_duties("guard", "chain")) == ["store flush", "error report"]
+
+
 @pytest.mark.parametrize("content", ["{", "[]"])
 def test_a_damaged_report_is_an_error(guard, tmp_path, content):
     (tmp_path / "guard" / "failed_duties.json").write_text(content)
@@ -69,6 +80,7 @@ def test_a_damaged_report_is_an_error(guard, tmp_path, content):
 
 def test_the_da_monitor_continues_and_does_not_quote_an_unknown_error(guard, monkeypatch, caplog):
     read = mock.Mock(side_effect=[ValueError("Bearer s3cret"), KeyboardInterrupt])
+    monkeypatch.setattr(da_monitor.disks, "publish", str)
     monkeypatch.setattr(guard, "start", int)
     replaced = {"read_proxy_variables": read, "Watchdog": lambda _s: guard, "start_logging": str}
     with mock.patch.multiple(da_monitor, **replaced), pytest.raises(KeyboardInterrupt):

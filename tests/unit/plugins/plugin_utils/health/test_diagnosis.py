@@ -32,6 +32,22 @@ IN_MAINTENANCE = {"is_on": True, "members": ["node-3"]}
         (stopped("node-3", crashes=4, disk={**DISK, "free": 0}), "disk-full", "/data is full"),
         (member("node-3", disk={**DISK, "free": 1 << 30}), "disk-full", "only 1024 MiB"),
         (
+            member("node-3", disk={**DISK, "free": 0}, reasons={"execution": "refused"}),
+            "disk-full",
+            "Its execution client is down, and the disk with /data is full",
+        ),
+        (
+            member(
+                "node-3",
+                disk={**DISK, "free": 0},
+                missing_protections=[
+                    {"protection": "service-duties", "reason": "No space left on device", "remedy": ""}
+                ],
+            ),
+            "disk-full",
+            "only 0 MiB",
+        ),
+        (
             member("node-3", execution={"height": 9}, stored_height=520, is_replaying=True),
             "execution-replaying",
             "at 9 of 520",

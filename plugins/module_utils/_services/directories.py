@@ -1,0 +1,78 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+
+"""Record which directories the services watch for free space. Only root can find those of the execution client."""
+
+from __future__ import annotations
+
+import json
+import os
+import typing as t
+
+from .._execution_client.source import find_unit
+from .._facts import client_unit, discovery
+from .._member.client_peers import read_peers
+from .._member.disks import Directories, read_directories, record_path
+from .._member.raft_record import STATE_DIRECTORIES, state_directory
+from .._member.store import locate
+from .._node.client_flags import parse_flags
+from .._system import files
+from .._system.errors import HaError
+from .._system.trusted_path import parent
+
+if t.TYPE_CHECKING:
+    from .._member.member import Member
+
+_RETH_DATABASES = ("db", "static_files", "rocksdb")
+"""Each may be a volume of its own, or a link to one."""
+_LOG_FLAGS = ("log.file", "log.file.directory")
+
+
+def install(member: Member, *, check: bool) -> list[str]:
+    """Write the record, and return the changes. The services read it at each measurement, and need no restart."""
+    path, node = record_path(member.unit, member.config_dir), member.profile
+    watch_state = f"{STATE_DIRECTORIES}/private/{state_directory(member.unit)}"
+    directories = Directories(
+        node=_resolve([locate(str(node["db_path"])), member.raft_dir, node["home"]]),
+        client=_resolve(_find_client_directories(member)),
+        services=_resolve([member.state, watch_state, parent(path), os.path.dirname(member.run_dir)]),
+    )
+    content = json.dumps(directories._asdict()).encode()
+    if not os.path.isdir(parent(path)) or not files.needs_write(path, content, mode=0o644):
+        return []
+    if not check:
+        files.write_atomic(path, content, mode=0o644)
+    return [f"write {path}"]
+
+
+def _resolve(paths: t.Iterable[str]) -> list[str]:
+    return list(dict.fromkeys(map(os.path.realpath, paths)))
+
+
+def _find_client_directories(member: Member) -> t.Sequence[str]:
+    """Return the recorded ones if the client's unit is unknown, as while it is stopped and not in the inventory."""
+    if not member.profile.get("execution"):
+        return []
+    try:
+        raw, _root = client_unit.read_unit(_find_client_unit(member))
+    except HaError:
+        return read_directories(member.unit, member.config_dir).client
+    arguments = raw["arguments_by_root"]
+    data_dir, kind = client_unit.data_dir(arguments), client_unit.kind_of(raw["binary"])
+    paths = [data_dir] if data_dir else []
+    if data_dir and kind and kind.word == "reth":
+        paths += [os.path.join(data_dir, name) for name in _RETH_DATABASES]
+    paths += [
+        flag.value
+        for flag in parse_flags(arguments)
+        if flag.value and os.path.isabs(flag.value) and (flag.name.startswith("datadir.") or flag.name in _LOG_FLAGS)
+    ]
+    return [os.path.join(raw["working_directory"], path) for path in paths]
+
+
+def _find_client_unit(member: Member) -> str:
+    if member.client:
+        return member.client.unit
+    peers = read_peers(member.unit, member.state_dir)
+    return peers.client_unit if peers else find_unit(member.execution_url("engine_url"), discovery.Host())
