@@ -27,10 +27,11 @@ pytestmark = [
 
 HOSTS = 3
 PACKAGES = "haproxy"
-SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
+# Go counts testapp's empty queue of 2.4 GB as live data. By default, as much garbage would hide the leak.
+SETTINGS = {**yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8")), "evnode_environment": {"GOGC": "5"}}
 RELEASE = "dbba0b4"
 LIMIT = 1200 << 20
-RATE, PADDING = 20, 6000
+RATE, PADDING = 15, 20000
 KILLED_WITHIN_S, SURVIVES_S = 15 * 60, 45 * 60
 
 
@@ -47,7 +48,11 @@ def test_a_follower_of_the_release_is_killed(lab, directory, note):
     released.run_tags("all")
     leader, began_at = power.wait_for_leader(lab), time.monotonic()
     with MemoryLimit(lab, LIMIT) as limit, send_load(lab):
-        wait_for("a kill", lambda: None if limit.killed else f"peak {limit.peak >> 20} MiB", timeout=KILLED_WITHIN_S)
+        wait_for(
+            "the kill of a follower",
+            lambda: None if set(limit.killed) - {leader.name} else f"peak {limit.peak >> 20} MiB",
+            timeout=KILLED_WITHIN_S,
+        )
         sizes = {host.name: read_anonymous(lab, host) >> 20 for host in lab.hosts}
     note(f"1.4.0: {limit.killed} killed after {time.monotonic() - began_at:.0f} s, {leader.name} leads, MiB: {sizes}")
     assert leader.name not in limit.killed
