@@ -9,16 +9,19 @@ from __future__ import annotations
 import contextlib
 import datetime
 import errno
+import fcntl
 import json
 import os
 import typing as t
 from collections.abc import Mapping
 
-from .files import FileError, fsync_dir, make_dirs, open_regular
-from .trusted_path import TrustedPath, parent
+from .files import FileError, fsync_dir, make_dirs, open_regular, rename
+from .trusted_path import TrustedPath, parent, with_suffix
 
 _RESERVED = frozenset({"at", "run", "event"})
 _RECENT_BYTES = 1 << 16
+_MAX_BYTES = 4 << 20  # about 20,000 entries
+_PREVIOUS = ".1"
 
 
 def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] | None = None) -> dict[str, t.Any]:
@@ -26,8 +29,9 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
     entry = build_entry(path, run, event, facts)
     directory = parent(path)
     make_dirs(directory, mode=0o700)
-    is_new = not os.path.exists(path)
     try:
+        _rotate(path)
+        is_new = not os.path.exists(path)
         fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600)
         try:
             # Start a new line if a power loss truncated the previous one.
@@ -59,18 +63,34 @@ def build_entry(path: str, run: str, event: str, facts: Mapping[str, t.Any] | No
 
 def read_recent(path: TrustedPath) -> list[dict[str, t.Any]]:
     """Return the entries at the end of a journal, oldest first. A missing journal has none."""
+    text = _read_end(path, _RECENT_BYTES)
+    text = _read_end(with_suffix(path, _PREVIOUS), _RECENT_BYTES - len(text)) + b"\n" + text
     entries = []
-    with contextlib.suppress(FileNotFoundError), open_regular(path) as file:
-        file.seek(max(file.seek(0, os.SEEK_END) - _RECENT_BYTES, 0))
-        for line in file:
-            with contextlib.suppress(ValueError):  # a partial line
-                entries.append(json.loads(line))
+    for line in text.split(b"\n"):
+        with contextlib.suppress(ValueError):  # a partial line
+            entries.append(json.loads(line))
     return [entry for entry in entries if isinstance(entry, dict)]
 
 
-def _ends_with_newline(path: str) -> bool:
-    with open(path, "rb") as handle:
-        if handle.seek(0, os.SEEK_END) == 0:
-            return True
-        handle.seek(-1, os.SEEK_END)
-        return handle.read(1) == b"\n"
+def _read_end(path: TrustedPath, size: int) -> bytes:
+    with contextlib.suppress(FileNotFoundError), open_regular(path) as file:
+        file.seek(max(file.seek(0, os.SEEK_END) - size, 0))
+        return file.read(size)
+    return b""
+
+
+def _rotate(path: TrustedPath) -> None:
+    """Replace the previous journal with a full one. The next entry flushes the directory."""
+    with contextlib.suppress(FileNotFoundError, BlockingIOError):
+        if os.lstat(path).st_size < _MAX_BYTES:
+            return
+        with open_regular(path) as file:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            # Another writer may have rotated it first, and begun the next one.
+            status = os.fstat(file.fileno())
+            if status.st_size >= _MAX_BYTES and os.path.samestat(status, os.lstat(path)):
+                rename(path, with_suffix(path, _PREVIOUS))
+
+
+def _ends_with_newline(path: TrustedPath) -> bool:
+    return _read_end(path, 1) in (b"", b"\n")

@@ -210,3 +210,14 @@ def test_a_journal_is_never_written_through_a_link(tmp_path):
     with pytest.raises(files.FileError):
         _journal.append(str(tmp_path / "journal.jsonl"), "r1", "armed")
     assert elsewhere.read_bytes() == b""
+
+
+def test_a_journal_is_bounded_and_keeps_its_recent_entries_across_a_rotation(tmp_path, monkeypatch):
+    monkeypatch.setattr(_journal, "_MAX_BYTES", 2000)
+    path = str(tmp_path / "journal.jsonl")
+    for number in range(200):
+        _journal.append(path, "r1", "settled", {"height": number})
+        heights = [entry["height"] for entry in _journal.read_recent(path)]
+        assert heights == list(range(heights[0], number + 1)) and len(heights) >= min(number, 20)
+    sizes = {file.name: file.stat().st_size for file in tmp_path.iterdir()}
+    assert sizes.keys() == {"journal.jsonl", "journal.jsonl.1"} and max(sizes.values()) < 2200
