@@ -27,11 +27,10 @@ func (e *Env) include(ctx context.Context, client *da.Client, height uint64) err
 	if err != nil {
 		return err
 	}
-	for _, part := range []string{"h", "d"} {
-		e.Store.Raise(fmt.Sprintf("rhb/%d/%s", height, part), head)
-		// The previous block keeps its entry, for a client that has just read the DA-included height.
-		e.Store.Forget(fmt.Sprintf("rhb/%d/%s", e.includedBefore, part))
-	}
+	// No entry for the header: none is published, so a reader that looked for it would find the DA history lost.
+	e.Store.Raise(fmt.Sprintf("rhb/%d/d", height), head)
+	// The previous block keeps its entry, for a client that has just read the DA-included height.
+	e.Store.Forget(fmt.Sprintf("rhb/%d/d", e.includedBefore))
 	e.includedBefore = included
 	e.Store.Raise(chainstore.DAIncluded, height)
 	return nil
@@ -40,7 +39,7 @@ func (e *Env) include(ctx context.Context, client *da.Client, height uint64) err
 // Thaw ends a freeze if this process was told to read the DA layer again from the last included block or before it.
 func (e *Env) Thaw() {
 	included, _ := e.Store.Counter(chainstore.DAIncluded)
-	position, _ := e.Store.Counter(fmt.Sprintf("rhb/%d/h", included))
+	position, _ := e.Store.Counter(fmt.Sprintf("rhb/%d/d", included))
 	if start := e.Config.DA.StartHeight; start > 0 && start <= position {
 		_ = os.Remove(filepath.Join(e.Config.Home, freezeFile)) // it rarely exists
 	}
