@@ -19,7 +19,7 @@ from lab.settings import Host
 
 CHAIN_ID = 7331
 FEES = {"maxFeePerGas": 10_000_000_000, "maxPriorityFeePerGas": 1}
-_GAS = 21_000
+_GAS, _GAS_PER_ZERO_BYTE = 21_000, 10
 _ALREADY_KNOWN = "already known"
 _RECEIVER = "0x000000000000000000000000000000000000bEEF"
 
@@ -41,11 +41,14 @@ class InclusionReport(NamedTuple):
     slowest_s: float
 
 
-def sign_transfer(nonce: int, *, key: str | None = None, receiver: str = _RECEIVER, wei: int = 1) -> Any:
-    """Return a signed transfer, by default from the funded account."""
+def sign_transfer(
+    nonce: int, *, key: str | None = None, receiver: str = _RECEIVER, wei: int = 1, padding: int = 0
+) -> Any:
+    """Return a signed transfer, by default from the funded account. `padding`: zero bytes of call data."""
     (funded_key,) = execution.accounts().values()
-    transfer = {"to": receiver, "value": wei, "gas": _GAS, "nonce": nonce, "chainId": CHAIN_ID, "type": 2, **FEES}
-    return Account.sign_transaction(transfer, key or funded_key)
+    transfer = {"to": receiver, "value": wei, "data": bytes(padding), "nonce": nonce, "chainId": CHAIN_ID, "type": 2}
+    gas = _GAS + _GAS_PER_ZERO_BYTE * padding
+    return Account.sign_transaction({**transfer, "gas": gas, **FEES}, key or funded_key)
 
 
 class Sender:

@@ -22,6 +22,8 @@ import uuid
 from collections import Counter, deque
 from concurrent.futures import ThreadPoolExecutor
 
+from web3 import Web3
+
 from lab import chain, execution, fleet, machine, network
 from lab.execution.traffic import sign_transfer
 from lab.settings import Host, Settings
@@ -68,8 +70,8 @@ class Client:
     """Sends transactions to a host from outside the cluster, until its `with` block exits.
 
     With ``tls_port`` it uses a front end. With ``runs_on`` it is a program on that host. ``choose_host`` is called
-    before each request, and returns its target, or None to leave it out. ``padding``: further bytes in each
-    transaction of a key-value chain.
+    before each request, and returns its target, or None to leave it out. ``padding``: bytes of call data in
+    each EVM transaction.
     """
 
     def __init__(
@@ -88,7 +90,7 @@ class Client:
         padding: int = 0,
     ) -> None:
         # testapp includes a transaction without "=", but does not execute it.
-        self._prefix = ("k=" if changes_state else "") + "x" * padding
+        self._prefix, self._padding = "k=" if changes_state else "", padding
         self._lab, self._host, self._rate, self._address = lab, host, rate, address or host.address
         self._tls_port, self._runs_on, self._keep_alive = tls_port, runs_on, keep_alive
         self._port, self._choose_host = port or client_port(lab), choose_host
@@ -125,7 +127,8 @@ class Client:
         if execution.is_enabled():
             (sender,) = execution.accounts()
             nonce = int(execution.call_rpc(self._host, "eth_getTransactionCount", sender, "pending"), 16)
-            return (bytes(sign_transfer(number).raw_transaction) for number in itertools.count(nonce))
+            signed = (sign_transfer(number, padding=self._padding) for number in itertools.count(nonce))
+            return (bytes(each.raw_transaction) for each in signed)
         # One key, because the state root of ev-node's test application contains every key.
         return (f"{self._prefix}{uuid.uuid4().hex[:12]}".encode() for _number in itertools.count())
 
@@ -178,20 +181,23 @@ class Client:
         """Look up every transaction in a host's chain, and wait a while for those that are missing."""
         host, seen, height = host or self._host, Counter[bytes](), self._first_height
         accepted, deadline = [each for each in self.sent if not each.error], time.monotonic() + _SETTLE_S
+        by_hash = {Web3.keccak(each.transaction).to_0x_hex(): each.transaction for each in self.sent}
         while True:
             is_last_try = time.monotonic() > deadline  # reading the blocks can take that long
             tip = chain.wait_for_blocks(self._lab, host, above=height)
-            seen.update(each for number in range(height + 1, tip + 1) for each in self._read_block(host, number))
+            seen.update(
+                each for number in range(height + 1, tip + 1) for each in self._read_block(host, number, by_hash)
+            )
             height, lost = tip, [each for each in accepted if not seen[each.transaction]]
             if not lost or is_last_try:
                 errors = [each for each in self.sent if each.error]
                 twice = [each for each in self.sent if seen[each.transaction] > 1]
                 return Count(len(self.sent), errors, lost, twice, max(each.seconds for each in self.sent))
 
-    def _read_block(self, host: Host, height: int) -> t.Iterable[bytes]:
+    def _read_block(self, host: Host, height: int, by_hash: t.Mapping[str, bytes]) -> t.Iterable[bytes]:
         if execution.is_enabled():  # what the client has executed: it skips a transaction with a wrong nonce
-            block = bytes.fromhex(execution.call_rpc(host, "debug_getRawBlock", hex(height))[2:])
-            return {each.transaction for each in self.sent if each.transaction in block}
+            hashes = execution.call_rpc(host, "eth_getBlockByNumber", hex(height), False)["transactions"]
+            return [by_hash[each] for each in hashes if each in by_hash]
         with contextlib.closing(chain.node(self._lab, host)) as node:
             return node.block(height).transactions
 

@@ -3,8 +3,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Imitate hosts with little memory, because the hosts of a lab have no memory controller.
 
-Each host's `MemAvailable` is the limit minus the anonymous memory of its node, and a node that reaches the limit gets
-SIGKILL, as from the kernel. There is no page cache to reclaim first.
+Each host's `MemAvailable` is the limit minus the anonymous memory of its node, and a node that stays above the limit
+for two minutes gets SIGKILL, as on a host with some swap. The bursts of its database are as large as ten minutes of
+the leak that a lab can produce, and would otherwise decide every kill.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ import os
 import re
 import signal
 import threading
+import time
 from pathlib import Path
 
 from lab import machine
@@ -21,6 +23,7 @@ from lab.settings import Host, Settings
 
 _MEMINFO = "/run/lab-meminfo"
 _POLL_INTERVAL_S = 0.5
+_GRACE_S = 120
 
 
 def _list_pids(lab: Settings, host: Host) -> set[int]:
@@ -46,6 +49,7 @@ class MemoryLimit:
         self._stopped, self._thread = threading.Event(), threading.Thread(target=self._run, daemon=True)
         self.killed: list[str] = []
         self.peak = 0
+        self._below_at: dict[str, float] = {}
 
     def __enter__(self) -> MemoryLimit:
         for host in self._lab.hosts:
@@ -73,7 +77,11 @@ class MemoryLimit:
         text = re.sub(r"MemAvailable: +\d+", f"MemAvailable: {max(self.limit - used, 0) >> 10:12}", self._meminfo)
         with (machine.root(host) / _MEMINFO.lstrip("/")).open("r+", encoding="ascii") as file:
             file.write(text)
-        if used >= self.limit:
+        now = time.monotonic()
+        if used < self.limit:
+            self._below_at[host.name] = now
+        if now - self._below_at.setdefault(host.name, now) >= _GRACE_S:
+            self._below_at[host.name] = now
             self.killed.append(host.name)
             for pid in _list_pids(self._lab, host):
                 with contextlib.suppress(ProcessLookupError):

@@ -1,17 +1,16 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""With the real node and little memory, the followers of version 1.4.0 are killed, and today's restart in time."""
+"""With the real `evm` and little memory, the followers of version 1.4.0 are killed, and today's restart in time."""
 
 from __future__ import annotations
 
-import os
 import time
 
 import pytest
 import yaml
 
-from lab import machine
+from lab import execution, machine
 from lab.bench import export_tree
 from lab.shell import wait_for
 from lab.testkit import history, operator, power
@@ -22,22 +21,27 @@ from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
 
 pytestmark = [
     pytest.mark.extended,
-    pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in has no leak"),
+    # The stand-in has no leak, and testapp's empty queue of 2.4 GB hides it.
+    pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: RETH_BINARY is not set"),
 ]
 
 HOSTS = 3
+EXECUTION = "geth on node-1"
 PACKAGES = "haproxy"
-# Go counts testapp's empty queue of 2.4 GB as live data. By default, as much garbage would hide the leak.
-SETTINGS = {**yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8")), "evnode_environment": {"GOGC": "5"}}
+SETTINGS = {**yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8")), "evnode_execution_service": execution.UNIT}
 RELEASE = "dbba0b4"
-LIMIT = 1200 << 20
-RATE, PADDING = 15, 20000
+RATE, PADDING = 2, 60_000
+LIMIT = 680 << 20
 KILLED_WITHIN_S, SURVIVES_S = 15 * 60, 45 * 60
 
 
 def send_load(lab):
-    """testapp does not execute these transactions, so its own state does not grow."""
-    return Client(lab, lab.hosts[0], RATE, changes_state=False, padding=PADDING)
+    """The call data is in every block, but not in the state."""
+    return Client(lab, lab.hosts[0], RATE, padding=PADDING)
+
+
+def list_processes(lab):
+    return {pid for host in lab.hosts for pid in machine.pids(host, f"{lab.layout.unit}.service")}
 
 
 def test_a_follower_of_the_release_is_killed(lab, directory, note):
@@ -48,36 +52,33 @@ def test_a_follower_of_the_release_is_killed(lab, directory, note):
     released.run_tags("all")
     leader, began_at = power.wait_for_leader(lab), time.monotonic()
     with MemoryLimit(lab, LIMIT) as limit, send_load(lab):
-        wait_for(
-            "the kill of a follower",
-            lambda: None if set(limit.killed) - {leader.name} else f"peak {limit.peak >> 20} MiB",
-            timeout=KILLED_WITHIN_S,
-        )
-        sizes = {host.name: read_anonymous(lab, host) >> 20 for host in lab.hosts}
-    note(f"1.4.0: {limit.killed} killed after {time.monotonic() - began_at:.0f} s, {leader.name} leads, MiB: {sizes}")
+        wait_for("a kill", lambda: None if limit.killed else f"peak {limit.peak >> 20} MiB", timeout=KILLED_WITHIN_S)
+    note(f"1.4.0: {limit.killed} killed after {time.monotonic() - began_at:.0f} s; {leader.name} was the leader")
     assert leader.name not in limit.killed
 
 
-def test_the_printed_command_frees_the_memory(lab, controller):
+def test_the_printed_command_restarts_every_node_that_is_short_of_memory(lab, controller):
     """The services are still those of the release, which restart nothing."""
-    power.wait_for_leader(lab)
-    largest = max(read_anonymous(lab, host) for host in lab.hosts)
-    with MemoryLimit(lab, largest * 5 // 4):
-        operator.follow(controller, operator.run(controller, "status", "--tags", "status"), "memory now, run ")
-        assert "memory-low" not in {reason for reason, _member in controller.run_status().reasons()}
+    power.wait_for_leader(lab, timeout=300)
+    before = list_processes(lab)
+    with MemoryLimit(lab, min(read_anonymous(lab, host) for host in lab.hosts)):
+        status = operator.run(controller, "status", "--tags", "status")
+    operator.follow(controller, status, "memory now, run ")
+    assert not before & list_processes(lab)
 
 
 def test_every_member_restarts_in_time(lab, controller, note):
     controller.run_tags("repair")
-    first, most_down = history.height(lab, power.wait_for_leader(lab)), 0
+    first, down_together = history.height(lab, power.wait_for_leader(lab)), {}
     with MemoryLimit(lab, LIMIT) as limit, send_load(lab) as client:
         ends_at = time.monotonic() + SURVIVES_S
         while time.monotonic() < ends_at and not limit.killed:
-            most_down = max(most_down, sum(history.height(lab, host) is None for host in lab.hosts))
+            if len(down := [host.name for host in lab.hosts if history.height(lab, host) is None]) > 1:
+                down_together[time.strftime("%T")] = down
             time.sleep(0.25)
     count = client.count(power.wait_for_leader(lab))
     command = ["journalctl", "--output=cat", f"--unit=evnode-repair-{lab.layout.unit}"]
     restarts = {host.name: machine.execute(host, command).stdout.count("of memory (repair") for host in lab.hosts}
-    note(f"restarts {restarts}, peak {limit.peak >> 20} of {LIMIT >> 20} MiB; {count}")
-    assert (limit.killed, most_down, count.lost, count.twice) == ([], 1, [], [])
+    note(f"restarts {restarts}, peak {limit.peak >> 20} MiB; {count}")
+    assert (limit.killed, down_together, count.lost, count.twice) == ([], {}, [], [])
     assert Ledger(lab).find_second_blocks(first) == []

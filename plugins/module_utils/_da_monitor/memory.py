@@ -12,7 +12,7 @@ import math
 import typing as t
 
 from .._member.da_gap import read_uptime_s
-from .._member.node_memory import LOW_SHARE, read_node_memory
+from .._member.node_memory import NodeMemory, read_node_memory
 from .config import RepairConfig
 
 _SAMPLE_INTERVAL_S = 10.0
@@ -21,8 +21,8 @@ _SETTLED_AFTER_S = 120.0
 _MIN_FREED_SHARE = 0.2
 _CAPACITY_WINDOW_S = 3600.0
 """The highest capacity in this time counts, so that another process does not make a small node look large."""
-_MIN_SHARE_FOR_TREND = 0.5
-"""Below this share, a steep rise is more likely a burst than a leak."""
+_BURST_S = 60.0
+"""The lowest use in this time counts, because a restart does not help against a burst that ends by itself."""
 
 logger = logging.getLogger(__name__)
 
@@ -62,13 +62,15 @@ class MemoryTrend:
         self._record(sample, read_uptime_s(self._unit))
         if not self._samples:
             return False
-        is_rising_fast = memory.share > _MIN_SHARE_FOR_TREND and self._predict_growth(sample) > sample.available
-        if memory.share < LOW_SHARE and not is_rising_fast:
+        used = min(each.used for each in self._samples if each.at >= now - _BURST_S)
+        lasting = NodeMemory(used, sample.used + sample.available - used)
+        if not lasting.is_low(self._predict_growth(now, used)):
             return False
-        freed = int(sample.used - self._settled_size)
-        if freed >= _MIN_FREED_SHARE * max(each.used + each.available for each in self._samples):
+        freed = int(used - self._settled_size)
+        capacity = max(min(each.used, used) + each.available for each in self._samples)
+        if freed >= _MIN_FREED_SHARE * capacity:
             return True
-        if memory.share >= LOW_SHARE and not self._has_logged:
+        if memory.is_low() and not self._has_logged and self._uptime_s > _SETTLED_AFTER_S + self._lead_time_s:
             self._has_logged = True
             logger.error(
                 "ALERT: The node can get only %d MiB more memory. It is not restarted, because that would free only "
@@ -92,9 +94,9 @@ class MemoryTrend:
         while self._samples[0].at < sample.at - _CAPACITY_WINDOW_S:
             self._samples.popleft()
 
-    def _predict_growth(self, latest: _Sample) -> float:
+    def _predict_growth(self, now: float, used: int) -> float:
         """Return by how much the node would grow until every member has had its turn."""
-        earlier = next(each for each in self._samples if each.at >= latest.at - self._lead_time_s)
+        earlier = next(each for each in self._samples if each.at >= now - self._lead_time_s)
         # Go's heap grows in steps, and is collected at least every two minutes.
-        span_s = max(latest.at - earlier.at, _SETTLED_AFTER_S)
-        return (latest.used - earlier.used) / span_s * self._lead_time_s
+        span_s = max(now - earlier.at - _BURST_S, _SETTLED_AFTER_S)
+        return max(used - earlier.used, 0) / span_s * self._lead_time_s

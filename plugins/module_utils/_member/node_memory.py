@@ -21,8 +21,9 @@ from .._system.trusted_path import TrustedPath, join
 
 _CGROUPS = TrustedPath("/sys/fs/cgroup")
 _MAX_FILE_BYTES = 1 << 20
-LOW_SHARE = 0.7
-"""A node that uses this share of the memory that it can get needs a restart. The alert fires later, at 0.8."""
+_LOW_SHARE = 0.7  # the alert fires later, at 0.8
+_RESERVE_BYTES = 1 << 30
+"""While its database writes or compacts a table, the node needs up to 600 MiB more for about a minute."""
 
 
 class NodeMemory(t.NamedTuple):
@@ -31,12 +32,12 @@ class NodeMemory(t.NamedTuple):
     anonymous: int | None
     available: int | None
 
-    @property
-    def share(self) -> float:
-        """The part that the node uses of all memory that it can get; 0 if unknown."""
-        if not self.anonymous or self.available is None:
-            return 0.0
-        return self.anonymous / (self.anonymous + self.available)
+    def is_low(self, expected_growth: float = 0) -> bool:
+        """Return whether the node is short of memory. Below half of what it can get, it never is."""
+        if not self.anonymous or self.available is None or self.anonymous <= self.available:
+            return False
+        share = self.anonymous / (self.anonymous + self.available)
+        return share >= _LOW_SHARE or self.available < _RESERVE_BYTES + expected_growth
 
 
 class _Layout(t.NamedTuple):

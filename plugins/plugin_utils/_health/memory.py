@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ...module_utils._member.node_memory import LOW_SHARE, NodeMemory
+from ...module_utils._member.node_memory import NodeMemory
 from ...module_utils._types.status import Status
 from .._findings.finding import Finding
 from .._findings.typed_command import typed_command
@@ -19,7 +19,7 @@ from . import catalog
 def memory_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     """Yield a notice for each member, with one command for all of them. Followers grow at the same rate."""
     readings = {name: NodeMemory(**status["memory"]) for name, status in statuses.items() if status.get("memory")}
-    low = {name: memory for name, memory in readings.items() if memory.share >= LOW_SHARE}
+    low = {name: memory for name, memory in readings.items() if memory.is_low()}
     if run.settings.get("evnode_self_repair"):
         cause = "Self-repair has not restarted the node yet"
     else:

@@ -233,11 +233,12 @@ def test_restarts_that_do_not_help_end_until_something_has_changed(member, caplo
     assert "3 restarts have not helped" in caplog.text
 
 
-MIB = 1 << 20
+UNIT = 16 << 20
+"""A capacity of 1000 is a host with 16 GiB."""
 
 
 def run_with_memory(member, seconds, used_at, capacity_at=lambda _now: 1000):
-    """Each request restarts the node. ``used_at`` gets its uptime. Return the requests and the least MiB left."""
+    """Each request restarts the node. ``used_at`` gets its uptime. Return the requests and the least memory left."""
     left = []
 
     def each_poll():
@@ -247,7 +248,7 @@ def run_with_memory(member, seconds, used_at, capacity_at=lambda _now: 1000):
             member.backoff = member.backoff.with_attempt(now, is_routine=True)
         used = used_at(now - member.started_at)
         left.append(capacity_at(now) - used)
-        member.memory = NodeMemory(int(used * MIB), int(left[-1] * MIB))
+        member.memory = NodeMemory(int(used * UNIT), int(left[-1] * UNIT))
 
     return member.run(seconds, each_poll), min(left)
 
@@ -279,8 +280,17 @@ def test_another_process_that_takes_the_memory_causes_no_restart(member, caplog)
     assert requests == [] and "find the process that uses it" in caplog.text
 
 
-def test_a_burst_with_much_memory_left_causes_no_restart(member):
+def test_a_jump_with_much_memory_left_causes_no_restart(member):
     assert run_with_memory(member, 2000, lambda uptime_s: 50 if uptime_s < 200 else 480)[0] == []
+
+
+def test_short_bursts_cause_no_restart(member):
+    assert run_with_memory(member, 2000, lambda uptime_s: 900 if uptime_s % 200 > 150 else 300)[0] == []
+
+
+def test_a_small_host_keeps_room_for_a_burst(member):
+    requests, left = run_with_memory(member, 20000, lambda uptime_s: 16 + uptime_s / 100, lambda _now: 128)
+    assert requests and left * UNIT > 900 << 20
 
 
 def test_no_restart_for_memory_while_a_member_is_down(member, caplog):
