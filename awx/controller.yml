@@ -207,18 +207,26 @@ controller_templates:
     <<: *job
   - name: "evnode: upgrade"
     job_tags: restart
-    description: Installs a node binary with a rolling restart.
+    description: Installs a new binary of the node, of the execution client, or of both with a rolling restart.
+    extra_vars:
+      evnode_execution_program: "" # makes the playbook refuse a job without any URL
     survey_enabled: true
     survey_spec:
       name: Rolling upgrade
-      description: Both versions run at once during the upgrade.
+      description: Give at least one URL. Both versions run at once during the upgrade.
       spec:
         - question_name: URL of the node binary (evnode_program)
           variable: evnode_program
-          <<: *required_text
+          <<: *optional_text
         - question_name: Its SHA-256 checksum (evnode_program_sha256)
           variable: evnode_program_sha256
-          <<: *required_text
+          <<: *optional_text
+        - question_name: URL of the execution client's binary (evnode_execution_program)
+          variable: evnode_execution_program
+          <<: *optional_text
+        - question_name: Its SHA-256 checksum (evnode_execution_program_sha256)
+          variable: evnode_execution_program_sha256
+          <<: *optional_text
         - &allow_unguarded
           question_name: Accept a binary with which the guard does not work (evnode_allow_unguarded)
           question_description: A leader can then double-sign after a failover.

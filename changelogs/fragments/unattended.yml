@@ -6,7 +6,15 @@ minor_changes:
     ``disk-full`` covers the disks of the Raft log, the execution client and the services. The metric ``evnode_ha_disk_available_bytes``
     and the alert ``EvnodeDiskFilling`` warn a day ahead. Run ``repair``, and reload Prometheus.
   - A member's ``journal.jsonl`` is rotated at 4 MiB.
+  - >-
+    ``restart -e evnode_execution_program=FILE`` upgrades reth or geth, also in an adopted image. It tests the binary first, and reverts a
+    member that fails. The AWX template "evnode: upgrade" takes either URL, or both.
+  - A rebuilt member gets the execution client's binary together with its data.
+  - "``status`` has notices for an execution client that needs a restart, and for clients with different versions."
+  - "``restart`` and ``repair`` start a stopped execution client that ``evnode_execution_service`` names."
 bugfixes:
+  - "``restart`` applied an edit of the execution client's unit, drop-ins or environment files to some members only, or to none."
+  - After ``adopt``, the manual's upgrade of the execution client had no effect, and the run did not say so.
   - A service that could not write its state looked healthy.
   - "``repair`` started a node whose disk was full, and could not start one if only the disk of its own records was."
   - >-

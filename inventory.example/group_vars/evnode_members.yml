@@ -11,4 +11,4 @@ evnode_self_repair: true # restart a node that runs out of memory, and repair DA
 # evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}
 # evnode_seed: follow # initial sync: follow, copy (stops the sequencer for some seconds) or auto (the faster one)
 #   A pruned sequencer needs copy, which is then the default.
-# evnode_execution_service: "" # the execution client's unit; set it to copy its data, restart it after an upgrade, and let self-repair unwind it
+# evnode_execution_service: "" # the execution client's unit; set it to copy its data, restart it after a change, and let self-repair unwind it

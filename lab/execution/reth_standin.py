@@ -167,4 +167,4 @@ def run(options: dict[str, str]) -> int:
 
 
 if sys.orig_argv[1:2] == ["node"]:
-    os._exit(run(flags(sys.orig_argv[2:])))
+    os._exit(0 if "--help" in sys.orig_argv else run(flags(sys.orig_argv[2:])))

@@ -26,6 +26,7 @@ from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import alerts, evm, haproxy, history, power
 from lab.testkit.checkpoint import Checkpoints
+from lab.testkit.client_upgrade import Clients, write_build
 from lab.testkit.clients import Client, cut_power
 from lab.testkit.leaks import SecretScanner
 from lab.testkit.playbook import Controller
@@ -220,6 +221,19 @@ def test_rolling_upgrade_of_clients(
     evm.wait_until_mined(sender, lab.hosts[-1])
     downtime = history.max_block_gap_s(lab, lab.hosts[0], begin)
     note(f"clients restarted: downtime {downtime:.2f} s; all {len(sender.sent)} transactions through HAProxy mined")
+
+
+def test_one_command_gives_the_clients_a_new_binary_and_a_new_flag(
+    lab: Settings, controller: Controller, migration: Migration, directory: Path
+) -> None:
+    clients, binary = Clients(lab, execution.UNIT), directory / "client"
+    checksum = write_build(execution.require_binary(lab), binary)
+    clients.edit_units("--verbosity 3", "--verbosity=3")
+    with haproxy.run_haproxy(lab, directory, execution.ETH_PORT) as at, Sender(lab.hosts[0], at=at) as sender:
+        controller.run_tags("restart", "-e", f"evnode_execution_program={binary}")
+    assert all(each.sha256 == checksum and "--verbosity=3" in each.command for each in clients.read_all())
+    assert clients.list_leftovers() == []
+    evm.wait_until_mined(sender, lab.hosts[-1])
 
 
 def test_the_passphrase_and_the_jwt_secret_are_rotated(

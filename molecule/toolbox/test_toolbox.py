@@ -21,6 +21,7 @@ from lab import chain, execution, fleet, machine, network
 from lab.settings import CHECKOUT, Host, Settings
 from lab.shell import wait_for
 from lab.testkit import front_ends, operator, toolbox
+from lab.testkit.client_upgrade import EXITS_AT_ONCE, Clients, write_build
 from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller, Outcome
 from lab.testkit.toolbox.wallet import Wallet, call
 
@@ -29,6 +30,7 @@ CHAIN = False
 PACKAGES = toolbox.PACKAGES
 SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
 OVERRIDE = f"{toolbox.STACKS}/fullnode/docker-compose.override.yml"
+CLIENT_UNIT = "ev-node-client"
 LAST_SECONDS = 5
 """The README's limit: a leader that fails can lose the transactions of its last seconds."""
 
@@ -240,6 +242,33 @@ def test_the_printed_setting_lets_members_serve_clients(lab: Settings, controlle
     front_ends.start_on_host(follower, front_ends.PROXY_PORT)
     with Wallet(f"https://{follower.address}:{front_ends.HOST_PORT}", 2) as direct:
         assert direct.list_lost() == []
+    assert wallet.list_lost() == []
+
+
+def test_a_changed_flag_reaches_every_adopted_client(lab: Settings, controller: Controller, wallet: Wallet) -> None:
+    clients = Clients(lab, CLIENT_UNIT)
+    clients.edit_units("max-account-slots=2048", "max-account-slots=4096")
+    operator.follow(controller, operator.run(controller, "status", "--tags", "status"), r"client started\.\s+Run ")
+    assert all("max-account-slots=4096" in process.command for process in clients.read_all())
+    assert wallet.list_lost() == []
+
+
+def test_a_new_binary_reaches_every_adopted_client(lab: Settings, controller: Controller, wallet: Wallet) -> None:
+    clients, binary, shown_path = Clients(lab, CLIENT_UNIT), controller.directory / "ev-reth", "/usr/bin/ev-reth"
+    before = clients.read_all()
+    checksum = write_build(machine.root(lab.hosts[0]) / f"usr/local/lib/{CLIENT_UNIT}/root{shown_path}", binary)
+    machine.install_binary(lab.hosts[1], binary, shown_path)
+    named = ("--tags", "restart", "-e", f"evnode_execution_service={CLIENT_UNIT}")
+    assert f"{shown_path} has no effect" in succeed(controller, "shown-path", *named).text
+    (controller.directory / "truncated").write_bytes(binary.read_bytes()[:100_000])
+    upgrade = ("--tags", "restart", "-e")
+    refused = operator.run(controller, "truncated", *upgrade, f"evnode_execution_program={binary.parent}/truncated")
+    assert refused.code and "No member was restarted" in refused.text and clients.read_all() == before, refused.tail()
+    failed = operator.run(controller, "exits", *upgrade, f"evnode_execution_program={EXITS_AT_ONCE}")
+    assert failed.code and "rolled back to its previous binary" in failed.text, failed.tail()
+    assert clients.list_checksums() == {before[0].sha256}
+    succeed(controller, "upgrade", *upgrade, f"evnode_execution_program={binary}")
+    assert clients.list_checksums() == {checksum} and clients.list_leftovers() == []
     assert wallet.list_lost() == []
 
 

@@ -41,7 +41,8 @@ options:
       - V(sealed) writes the cluster membership to the Raft log. For this, a second node process runs in an isolated
         network namespace, without affecting the running node.
       - V(mode_restored) recreates a missing mode symlink. It does not start the node.
-      - V(restart_checked) changes nothing. It returns why V(joined) would restart the node.
+      - V(restart_checked) returns why V(joined) would restart the node. If that includes O(client), it reloads systemd
+        and tests the client's command.
       - V(client_found) changes nothing. It returns the execution client's unit.
       - V(client_repaired) removes an abandoned block from the execution client, if the started node rejects one.
       - V(data_moved) stops the node, selects the mode of a full node, and moves the block store and the Raft directory
@@ -107,6 +108,13 @@ options:
     description: SHA-256 checksum of O(program). If empty, the member keeps its current binary.
     type: str
     default: ""
+  client_sha256:
+    description:
+      - SHA-256 checksum of a new binary for O(client), which was uploaded as C(client-program) to the member's state
+        directory. It is installed and reverted like O(program).
+    type: str
+    default: ""
+    version_added: 1.5.0
   intake_ports:
     description:
       - TCP ports for client traffic. Before a leader is restarted or transfers leadership, they are closed until the
@@ -202,7 +210,7 @@ reason:
   returned: if O(state=client_found)
   type: str
 start_error:
-  description: Why the node would fail to start, if it needs a restart. Otherwise V(null).
+  description: Why the node or its execution client would fail to start, if it needs a restart. Otherwise V(null).
   returned: if O(state=restart_checked)
   type: str
 is_incomplete:
@@ -253,6 +261,7 @@ def main() -> None:
             "members_down": {"type": "list", "elements": "str", "default": []},
             "program": {"type": "path"},
             "program_sha256": {"type": "str", "default": ""},
+            "client_sha256": {"type": "str", "default": ""},
             "intake_ports": {"type": "list", "elements": "int", "default": []},
             "timeout": {"type": "float", "default": 60.0},
             "keep_staged": {"type": "bool", "default": False},

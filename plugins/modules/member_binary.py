@@ -8,7 +8,7 @@ from __future__ import annotations
 
 DOCUMENTATION = r"""
 module: member_binary
-short_description: Test and compare a member's node binaries
+short_description: Test and compare the binaries of a member's node and execution client
 version_added: 1.4.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
@@ -17,6 +17,7 @@ extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.profile
   - evnode.sequencer_ha._attributes.member
+  - evnode.sequencer_ha._attributes.client
   - evnode.sequencer_ha._attributes.guard
 options:
   state:
@@ -29,9 +30,19 @@ options:
       - V(guard_checked) changes nothing. It fails unless the guard service reads the current leader's Raft entries,
         and had time to check that leader.
       - V(upgrade_completed) deletes the previous binaries if the installed one has O(program_sha256).
+      - V(client_compared) changes nothing. It compares the binaries of O(client) with O(client_sha256).
+      - V(client_installed) tests the uploaded binary with O(client_sha256), and replaces that of O(client) with it. It
+        restarts nothing, and only warns if the test fails.
+      - V(client_upgrade_completed) deletes the previous binaries of O(client) if it has O(client_sha256).
     type: str
     required: true
-    choices: [binaries_recorded, binary_tested, binary_compared, guard_checked, upgrade_completed]
+    choices: [binaries_recorded, binary_tested, binary_compared, guard_checked, upgrade_completed, client_compared,
+      client_installed, client_upgrade_completed]
+  client_sha256:
+    description: SHA-256 checksum of the execution client's new binary.
+    type: str
+    default: ""
+    version_added: 1.5.0
   program:
     description: Path of a new node binary, in a directory that only root can modify.
     type: path
@@ -64,6 +75,14 @@ binaries:
   description: Whether the member needs the new binary, and which one it keeps until that upgrade is complete.
   returned: if O(state=binary_compared)
   type: dict
+client_binaries:
+  description: The same for the execution client, and its installed binary. V(null) if that cannot be replaced.
+  returned: if O(state=client_compared)
+  type: dict
+reason:
+  description: Why the execution client's binary cannot be replaced. Otherwise V(null).
+  returned: if O(state=client_compared)
+  type: str
 is_guard_blind:
   description: Whether the guard service cannot read the Raft log.
   returned: if O(state=binary_compared)
@@ -76,6 +95,7 @@ has_run:
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._member.member import Client
 from ..module_utils._operations.binary_states import STATES
 from ..module_utils._operations.state_module import MEMBER_SPEC, run_state
 
@@ -87,6 +107,8 @@ def main() -> None:
             "state": {"type": "str", "required": True, "choices": list(STATES)},
             "program": {"type": "path"},
             "program_sha256": {"type": "str", "default": ""},
+            "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
+            "client_sha256": {"type": "str", "default": ""},
             "application_flags": {"type": "str", "no_log": True},
             "allow_unguarded": {"type": "bool", "default": False},
             "has_run": {"type": "bool", "default": False},

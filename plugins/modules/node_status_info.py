@@ -89,6 +89,10 @@ options:
     type: bool
     default: false
     version_added: 1.3.0
+  client_unit:
+    description: With O(health), the execution client's unit without C(.service), to check it for a pending restart.
+    type: str
+    version_added: 1.5.0
   details:
     description: With O(health), whether to also read the version of the running binary.
     type: bool
@@ -238,6 +242,7 @@ def main() -> None:
             "rpc_address": {"type": "str"},
             "raft_address": {"type": "str"},
             "execution_rpc": {"type": "str"},
+            "client_unit": {"type": "str"},
             "timeout": {"type": "float", "default": 2.0},
             "heights": {"type": "list", "elements": "int", "default": []},
             "newest": {"type": "int", "default": 0},
@@ -280,6 +285,7 @@ def main() -> None:
             reach=module.params["reach"],
             details=module.params["details"],
             store_timeout=module.params["store_timeout"],
+            client_unit=module.params["client_unit"],
             overrides=module.params["overrides"],
             **connection,
         )

@@ -85,7 +85,7 @@ options:
     description: With V(begun), V(finished) or V(reverted), what is being upgraded or rotated.
     type: list
     elements: str
-    choices: [binary, settings, passphrase, jwt]
+    choices: [binary, client, settings, passphrase, jwt]
     default: []
     version_added: 1.4.0
   controller:

@@ -316,14 +316,14 @@ def _require_root_configured(unit: str, raw: t.Mapping[str, t.Any], account: Acc
             f"chosen the binary that runs, {printable(binary)}. Put the client's command line into ExecStart=, "
             f"{_BY_HAND}"
         )
-    if not with_client_rights_for(binary, account, _is_elf):
+    if not with_client_rights_for(binary, account, is_elf):
         raise SourceError(
             f"ExecStart= of {unit}.service runs the script {binary} instead of the client binary. Put the client's "
             f"command line into the unit, {_BY_HAND}"
         )
 
 
-def _is_elf(path: TrustedPath) -> bool:
+def is_elf(path: TrustedPath) -> bool:
     with open_regular(path) as handle:
         return handle.read(4) == b"\x7fELF"
 

@@ -151,7 +151,7 @@ def read(unit: str, config_dir: TrustedPath, overrides: Mapping[str, str], *, ho
         saved_dir = _original_directory(config_dir, unit, mode)
     start = _read_start(properties, account, command, saved_dir, host, is_managed=managed_unit)
     argv, node = start.argv, start.wrapped
-    binary = overrides.get("binary") or (_which(argv[0]) if argv else "")
+    binary = overrides.get("binary") or (which(argv[0]) if argv else "")
     arguments = argv[1:]
     process = _read_process(start.node_pid or properties["MainPID"], host)
     home, exposed_home = _configured_home(start, account, overrides)
@@ -603,7 +603,7 @@ def _starts_node_directly(
     argv: Sequence[str], node_pid: int, main_pid: int, account: Mapping[str, t.Any], proc: TrustedPath
 ) -> bool:
     """Return whether the unit starts the node without a wrapper, even if its binary has changed since the start."""
-    binary = _which(argv[0])
+    binary = which(argv[0])
     if node_pid != main_pid or wrapper.is_script(binary, rights_of(account)):
         return False
     running = executable(node_pid, proc).reported_path
@@ -756,7 +756,7 @@ def _is_below(path: str, directory: str | None) -> bool:
     return bool(directory) and not is_system_dir(str(directory)) and f"{path}/".startswith(f"{directory}/")
 
 
-def _which(name: str) -> str:
+def which(name: str) -> str:
     if os.path.isabs(name):
         return name
     for directory in ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin", "/sbin", "/bin"):

@@ -18,6 +18,8 @@ from collections.abc import Callable, Mapping, Sequence
 
 from .._member import crash_loop, disks, seal
 from .._member.abandoned_block import is_head_rejected
+from .._member.client_changes import find_unapplied_change
+from .._member.client_peers import read_peers as read_client_peers
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
 from .._member.halt import read_halt
 from .._member.history import describe_unread, extend, history_path, read_history
@@ -43,7 +45,7 @@ from .._system.systemd import STOPPED_STATES, active_state, read_main_pid, show
 from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
-from .._types.status import DiskSpace, Status
+from .._types.status import ClientSoftware, DiskSpace, Status
 from . import discovery, node_error, protections, strays, unrecoverable
 from .client_path import read_client_path
 from .da import read_da_status
@@ -81,6 +83,8 @@ class StatusQuery(t.NamedTuple):
     unit: str | None = None
     execution_rpc: str | None = None
     """If None, the URL in the command line of ``unit`` is used."""
+    client_unit: str | None = None
+    """The execution client's unit, for ``health``. If None, the recorded one is used."""
     raft_address: str | None = None
     heights: Sequence[int] = ()
     newest: int = 0
@@ -235,6 +239,8 @@ def collect(
         reading.read("raft_index", lambda: query_member(raft_address).last_index)
     if query.health and is_full:
         reading.read("clients", lambda: read_client_path(unit, _find_execution_url(query, runner), runner))
+        if client and status["mode"] == Mode.RAFT:
+            reading.read("client_software", lambda: _read_client_software(query, runner))
         if status["height"] is not None and status["mode"] != ABSENT:
             reading.read(
                 "p2p_peers",
@@ -531,6 +537,21 @@ def _find_execution_url(query: StatusQuery, run: Runner) -> str | None:
     if query.execution_rpc is None and query.unit is not None:
         return execution_url(start_arguments(query.unit, run=run))
     return query.execution_rpc
+
+
+def _read_client_software(query: StatusQuery, run: Runner) -> ClientSoftware:
+    peers = read_client_peers(str(query.unit))
+    unit = query.client_unit or (peers.client_unit if peers else None)
+    # Changed peers have a finding of their own.
+    is_checked = unit and not (peers and peers.needs_restart(run))
+    software: ClientSoftware = {
+        "unit": unit,
+        "restart_reason": find_unapplied_change(unit, run) if unit and is_checked else None,
+        "version": None,
+    }
+    with contextlib.suppress(ExecutionError):  # the web3 API may be off
+        software["version"] = ExecutionClient(str(_find_execution_url(query, run))).version()
+    return software
 
 
 def _read_execution(query: StatusQuery, heights: Sequence[int], total: float, run: Runner) -> dict[str, t.Any] | None:

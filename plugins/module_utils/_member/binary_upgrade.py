@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Replace the node's binary on a member, and restore the previous one if the upgrade fails.
+"""Replace the binary of a member's node or execution client, and restore the previous one if the upgrade fails.
 
 Root replaces the file only if no other account can change any directory above it. Otherwise the file is replaced as the
 account that can.
@@ -29,7 +29,7 @@ from .._system.trusted_path import TrustedPath, parent, require_trusted, resolve
 if t.TYPE_CHECKING:
     from collections.abc import Iterator
 
-    from .._types.upgrade import Binaries, KeptBinary
+    from .._types.upgrade import Binaries, Comparison, KeptBinary
     from .member import Member
 
 _NEXT, _BEFORE, _LAST_GOOD = ".next", ".before", ".evnode-ha-last-good"
@@ -38,7 +38,7 @@ _WRITE_TIMEOUT_S = 600
 
 
 class UpgradeError(HaError):
-    """The node's binary must not be replaced, or is not the one that was to be installed."""
+    """A binary must not be replaced, or is not the one that was to be installed."""
 
 
 class Upgrade(t.NamedTuple):
@@ -109,8 +109,13 @@ class Upgrade(t.NamedTuple):
 
 def plan_upgrade(member: Member) -> Upgrade | None:
     """Return the upgrade that a member needs, or None. Raise UpgradeError if its binary must not be replaced."""
-    binary, sha256 = member.profile["binary"], member.program_sha256
-    rights = _select_account(binary, service_account(member.profile))
+    account = service_account(member.profile)
+    return plan_replacement(member.profile["binary"], account, str(member.program), member.program_sha256)
+
+
+def plan_replacement(binary: str, account: Account, source: str, sha256: str) -> Upgrade | None:
+    """Return the upgrade of a binary that ``account`` runs, like ``plan_upgrade``."""
+    rights = _select_account(binary, account)
 
     def inspect(link: TrustedPath) -> list[t.Any]:
         path = resolve(link)
@@ -118,7 +123,7 @@ def plan_upgrade(member: Member) -> Upgrade | None:
         return [path, sha256_file(path) != sha256, sha256_file(last_good) if last_good else None]
 
     path, is_due, kept = with_account(rights, binary, inspect)
-    return Upgrade(path, rights, str(member.program), sha256, is_due, kept == sha256) if is_due or kept else None
+    return Upgrade(path, rights, source, sha256, is_due, kept == sha256) if is_due or kept else None
 
 
 def read_binaries(member: Member) -> Binaries:
@@ -127,26 +132,36 @@ def read_binaries(member: Member) -> Binaries:
 
     def inspect(link: TrustedPath) -> Binaries:
         path = resolve(link)
-        installed, kept = sha256_file(path), find_last_good(path)
-        is_due = installed != sha256
-        last_good: KeptBinary | None = None
-        if kept:
-            last_good = {"path": with_suffix(path, _LAST_GOOD) if is_due else kept, "sha256": sha256_file(kept)}
-        elif is_due:
-            last_good = {"path": _backup_path(path, sha256), "sha256": installed}
-        is_kept = last_good is not None and last_good["sha256"] == sha256
+        compared, kept = _compare(path, sha256), find_last_good(path)
         polls = None
-        if not is_due:
+        if not compared["is_due"]:
             polls = can_poll(path)
-        elif kept and is_kept:
+        elif kept and compared["is_kept"]:
             polls = can_poll(kept)
-        return {"is_due": is_due, "is_kept": is_kept, "last_good": last_good, "can_poll": polls}
+        return {**compared, "can_poll": polls}
 
     found = with_account(_select_account(binary, service_account(member.profile)), binary, inspect)
     if found["can_poll"] is None and member.program and os.path.exists(member.program):
         source = require_trusted(member.program)
         found["can_poll"] = can_poll(source) if sha256_file(source) == sha256 else None
     return found
+
+
+def compare_binary(binary: str, account: Account, sha256: str) -> Comparison:
+    """Compare a binary that ``account`` runs with the new one. Raise UpgradeError like ``plan_upgrade``."""
+    return with_account(_select_account(binary, account), binary, lambda link: _compare(resolve(link), sha256))
+
+
+def _compare(path: TrustedPath, sha256: str) -> Comparison:
+    installed, kept = sha256_file(path), find_last_good(path)
+    is_due = installed != sha256
+    last_good: KeptBinary | None = None
+    if kept:
+        last_good = {"path": with_suffix(path, _LAST_GOOD) if is_due else kept, "sha256": sha256_file(kept)}
+    elif is_due:
+        last_good = {"path": _backup_path(path, sha256), "sha256": installed}
+    is_kept = last_good is not None and last_good["sha256"] == sha256
+    return {"is_due": is_due, "is_kept": is_kept, "last_good": last_good}
 
 
 def find_last_good(path: TrustedPath) -> TrustedPath | None:

@@ -71,6 +71,7 @@ class Member(t.NamedTuple):
     members_down: t.Sequence[str] = ()
     program: str | None = None
     program_sha256: str = ""
+    client_sha256: str = ""
     application_flags: str | None = None
     allow_unguarded: bool = False
     has_run: bool = False

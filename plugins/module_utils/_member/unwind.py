@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import os
-import re
 import typing as t
 
 from .._node.client_flags import parse_flags
@@ -15,29 +14,19 @@ from .._node.execution import ExecutionClient
 from .._system import files, journal, procfs, systemd, unit_writer
 from .._system.as_account import user_entry
 from .._system.errors import HaError
-from .._system.paths import MARK
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.service_names import UNWIND, service_unit
-from .._system.trusted_path import TrustedPath, join
-from .._system.unit_file import service_settings
+from .._system.service_names import UNWIND
+from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock
-from . import pause
+from . import client_sandbox, pause
 from .member import Client, Member
 
-_RUNTIME_UNITS = TrustedPath("/run/systemd/system")
-_TIMEOUT_S = 150
 _STORAGE_FLAGS = ("datadir", "chain", "config", "db", "static-files", "log")
 """The flags of ``reth node`` that ``reth stage unwind`` needs too, up to their first dot.
 
 Not ``--storage.v2``: the database records it, and it would take the subcommand as its value.
 """
-_LIFECYCLE_SETTINGS = ("ExecCondition", "ExecStart", "ExecStop", "ExecReload", "Restart", "Watchdog", "PIDFile")
-
-
-class _Outcome(t.NamedTuple):
-    has_failed: bool
-    last_output: str
 
 
 class Unwind:
@@ -45,12 +34,17 @@ class Unwind:
 
     def __init__(self, node_unit: str, client: Client, height: int, run: Runner = _run) -> None:
         self._client, self._height, self._run = client, height, run
-        self._service = _name_unit(node_unit, client)
-        self._text = _render_unit(client, build_command(_read_arguments(client, run), height - 1), run)
+        command = build_command(_read_arguments(client, run), height - 1)
+        self._service = client_sandbox.name_unit(UNWIND, node_unit, client)
+        self._text = client_sandbox.render_unit(
+            [("Description", f"Unwind {client.service}"), ("Before", unit_writer.Units([client.service]))],
+            client_sandbox.read_settings(client, run),
+            command,
+        )
 
     def apply(self, clock: Clock = SYSTEM_CLOCK) -> None:
         """Unwind the client, and start it. The caller has stopped it and its node. Raises HaError."""
-        outcome = _run_once(self._service, self._text, self._run)
+        outcome = client_sandbox.run_once(self._service, self._text, self._run)
         pause.start_client(self._client, run=self._run, clock=clock)
         head = ExecutionClient(self._client.url).block(None)["height"]
         # After a command that has failed halfway, reth starts one block lower and then restores the block. A head below
@@ -107,59 +101,3 @@ def _require_unit_account(client: Client, pid: int, run: Runner) -> None:
             f"it cannot be removed as the client's account: the client runs as UID {process.uid}, but "
             f"{client.service} starts its commands as UID {uid}. For future repairs, set User= in that unit"
         )
-
-
-def _name_unit(node_unit: str, client: Client) -> str:
-    """Return a name with the instance of the client's unit, to which its settings may refer as ``%i``."""
-    _prefix, at, instance = client.unit.partition("@")
-    return service_unit(UNWIND, f"{node_unit.replace('@', '-')}{at}{instance}")
-
-
-def _expand_unit_name(value: str, client: Client) -> str:
-    """Replace the specifiers for the name of the client's unit."""
-    prefix = client.unit.partition("@")[0]
-    names = {"%n": client.service, "%N": client.unit, "%p": prefix, "%j": prefix.rpartition("-")[2]}
-    return re.sub("%.", lambda specifier: names.get(specifier[0], specifier[0]), value)
-
-
-def _render_unit(client: Client, command: t.Sequence[str], run: Runner) -> str:
-    """A unit of its own, because a leftover command in the client's unit would remove good blocks at its next start."""
-    source = run(["systemctl", "cat", "--", client.service])
-    if source.rc != 0:
-        raise HaError(f"the files of {client.service} cannot be read")
-    settings: list[tuple[str, unit_writer.Value]] = [
-        (name, unit_writer.Verbatim(_expand_unit_name(value, client)))
-        for name, value in service_settings(source.stdout)
-        if not name.startswith(_LIFECYCLE_SETTINGS)
-    ]
-    settings += [
-        *systemd.show(client.service, ["User", "Group"], run=run).items(),  # they may depend on the unit's name
-        ("Type", "oneshot"),
-        ("RemainAfterExit", "no"),
-        ("TimeoutStartSec", str(_TIMEOUT_S)),
-        ("ExecStart", unit_writer.Command(command)),
-    ]
-    return unit_writer.unit(
-        {
-            "Unit": [("Description", f"Unwind {client.service}"), ("Before", unit_writer.Units([client.service]))],
-            "Service": settings,
-        },
-        comments=[MARK],
-    )
-
-
-def _run_once(service: str, text: str, run: Runner) -> _Outcome:
-    path = join(_RUNTIME_UNITS, service)
-    files.write_atomic(path, text.encode(), mode=0o600)  # the client's variables may be secret
-    try:
-        systemd.daemon_reload(run=run)
-        systemd.start(service, timeout=_TIMEOUT_S + 10, run=run)
-    except systemd.UnitError:
-        # Read before the unit is removed, because its variables are masked in the output.
-        return _Outcome(has_failed=True, last_output=systemd.last_exit_summary(service, run=run))
-    else:
-        return _Outcome(has_failed=False, last_output=systemd.last_exit_summary(service, run=run))
-    finally:
-        files.remove_files([path])
-        systemd.reset_failed(service, run=run)
-        systemd.daemon_reload(run=run)

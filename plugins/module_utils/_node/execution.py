@@ -32,6 +32,8 @@ from .rpc import bare_hex
 _HEX = re.compile(r"(0x)?[0-9a-fA-F]{1,64}\Z")
 _PRUNED_HISTORY = 4444  # EIP-4444
 
+POOL_METHOD = "txpoolExt_getTxs"
+
 
 class ExecutionError(HaError):
     """An execution client did not return the expected response."""
@@ -140,6 +142,14 @@ class ExecutionClient:
                 "is the URL of an execution client"
             )
         return {"height": int(str(number), 16), "hash": bare_hex(digest)}
+
+    def serves_pool(self) -> bool:
+        """Return whether the client answers the call with which a leader fetches transactions. It removes none."""
+        try:
+            self._call(POOL_METHOD, [])
+        except RefusedError:
+            return False
+        return True
 
     def version(self) -> str:
         return printable(str(self._call("web3_clientVersion", [])))

@@ -15,6 +15,7 @@ from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.process import run
 from .._system.wait import SYSTEM_CLOCK
+from . import client_binary_states
 from .guard_check import is_guard_blind, require_working_guard
 from .new_binary import require_safe_binary
 from .state_module import State, StateResult
@@ -65,4 +66,5 @@ STATES: dict[str, State] = {
     "binary_compared": compare_binaries,
     "guard_checked": check_guard,
     "upgrade_completed": complete_upgrade,
+    **client_binary_states.STATES,
 }

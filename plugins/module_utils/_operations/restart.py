@@ -8,8 +8,10 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
+from .._execution_client.upgrade import plan_upgrade as plan_client_upgrade
 from .._facts import node_error, unrecoverable
 from .._member import binary_upgrade, fence, pause
+from .._member.client_changes import find_replaced_binary, find_unapplied_change
 from .._member.client_peers import read_peers
 from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
 from .._member.drain import plan_drain
@@ -17,6 +19,7 @@ from .._member.drain_mark import reopen_ports
 from .._member.election import Transfer, TransferError, TransferTimes
 from .._member.member import Client
 from .._member.mode import current, restart_reason
+from .._node.execution import POOL_METHOD, ExecutionClient, ExecutionError, read_facts
 from .._node.quorum import quorum
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
@@ -100,25 +103,63 @@ def wait_for_peers_in_sync(member: Member, clock: Clock) -> list[int]:
     return t.cast("list[int]", waited.last)
 
 
-def find_pending_restart(member: Member, *, run: Runner = _run) -> tuple[str, binary_upgrade.Upgrade | None]:
-    """Return why the member needs a restart, empty if it needs none, and an upgrade that is due or unfinished."""
-    upgrade = binary_upgrade.plan_upgrade(member) if member.program_sha256 else None
-    if upgrade and upgrade.is_due:
-        return "a new binary is staged", upgrade
-    reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
-    if not reason and (outdated := _find_outdated_client(member, run)):
-        reason = outdated[1]
-    return reason, upgrade
+class PendingRestart(t.NamedTuple):
+    """``reason``: empty if the member needs no restart. ``client``: set if that restarts with the node.
+
+    The upgrades are due or unfinished.
+    """
+
+    reason: str = ""
+    client: Client | None = None
+    node_upgrade: binary_upgrade.Upgrade | None = None
+    client_upgrade: binary_upgrade.Upgrade | None = None
+
+    @property
+    def upgrades(self) -> list[binary_upgrade.Upgrade]:
+        return [upgrade for upgrade in (self.node_upgrade, self.client_upgrade) if upgrade]
 
 
-def _find_outdated_client(member: Member, run: Runner) -> tuple[Client, str] | None:
+def find_pending_restart(member: Member, *, is_rollout: bool, run: Runner = _run) -> PendingRestart:
+    """Only a rolling restart applies an edit of the client's unit, because it has tested the flags on all members."""
+    node_upgrade = binary_upgrade.plan_upgrade(member) if member.program_sha256 else None
+    client_upgrade = plan_client_upgrade(member, run)
+    if node_upgrade and node_upgrade.is_due:
+        node_reason = "a new binary is staged"
+    else:
+        node_reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
+    if client_upgrade and client_upgrade.is_due:
+        client, client_reason = member.client, "a new binary is staged for its execution client"
+    else:
+        client, client_reason = _find_outdated_client(member, is_rollout, run) or (None, "")
+    return PendingRestart("; ".join(filter(None, [node_reason, client_reason])), client, node_upgrade, client_upgrade)
+
+
+def _find_outdated_client(member: Member, is_rollout: bool, run: Runner) -> tuple[Client, str] | None:
     """Return the member's execution client and the reason, if it needs a restart."""
-    if member.client and pause.is_outdated(member.client, run=run):
-        return member.client, "its execution client's binary was replaced while it was running"
     peers = read_peers(member.unit, member.state_dir)
     if peers and peers.needs_restart(run):
         client = Client(peers.client_unit, member.execution_url("eth_url"))
         return client, "its execution client's peers have changed"
+    find_change = find_unapplied_change if is_rollout else find_replaced_binary
+    if member.client and (reason := find_change(member.client.unit, run)):
+        return member.client, reason
+    if member.client and _is_down(member.client, run):
+        return member.client, "its execution client is not running"
+    return None
+
+
+def _is_down(client: Client, run: Runner) -> bool:
+    """A client that responds may run outside this unit, and must not get a second process."""
+    state = systemd.show(client.service, ["LoadState", "ActiveState"], run=run)
+    if state.get("LoadState") != "loaded" or state.get("ActiveState") == "active":
+        return False
+    return read_facts(client.url)["height"] is None
+
+
+def _serves_pool(client: Client) -> bool | None:
+    """Only a leader needs that call, and it keeps producing empty blocks without it. None if the client is silent."""
+    with contextlib.suppress(ExecutionError):
+        return ExecutionClient(client.url, timeout=10).serves_pool()
     return None
 
 
@@ -142,7 +183,7 @@ def restart_if_needed(
             f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
         )
     node = client or NodeClient(member.profile["rpc_address"])
-    reason, upgrade = find_pending_restart(member, run=run)
+    pending = find_pending_restart(member, is_rollout=member.leader_too, run=run)
     role = _read_raft_role(node)
     peer_indexes: list[int] = []
     active = False
@@ -152,12 +193,15 @@ def restart_if_needed(
     is_leader = bool(role and role.get("is_leader"))
     if is_leader and not member.leader_too:
         # A restart would stop block production. The changes take effect at the next start.
-        reason, upgrade = "", None
+        pending = PendingRestart()
+    reason = pending.reason
     with contextlib.ExitStack() as stack:
-        if upgrade and upgrade.is_due and not check:
-            stack.callback(upgrade.clean)
-            # The copy takes time, so it is made before the peers are checked and the client ports are closed.
-            upgrade.write_staged()
+        for upgrade in pending.upgrades:
+            if upgrade.is_due and not check:
+                stack.callback(upgrade.clean)
+                # The copy takes time, so it is made before the peers are checked and the client ports are closed.
+                upgrade.write_staged()
+        has_served_pool = bool(pending.client and not check and _serves_pool(pending.client))
         if reason:
             active = systemd.active_state(member.service, run=run) == "active"
             # A node that is stopped or has no Raft role does not count for the quorum, and its restart may restore it.
@@ -176,8 +220,8 @@ def restart_if_needed(
                 # A stopped member must not stay down for the sake of a journal entry.
                 unrecorded.add(f"The start of {member.name} was not recorded: {exc.message}")
 
-        def restart(active: bool) -> tuple[int, float]:
-            _restart_service(member, active, run, clock)
+        def restart(active: bool, execution_client: Client | None) -> tuple[int, float]:
+            _restart_service(member, active, execution_client, run, clock)
             return catch_up()
 
         def catch_up() -> tuple[int, float]:
@@ -187,11 +231,17 @@ def restart_if_needed(
             record("settling", {"reason": reason, "level_peers": len(peer_indexes)})
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
         if reason and is_leader:
-            stops_client = _find_outdated_client(member, run) is not None
+            stops_client = pending.client is not None
             transfer = stack.enter_context(step_down(member, node, run, clock, stops_client=stops_client))
-        with _with_new_binary(member, upgrade, lambda: restart(True)) if upgrade else contextlib.nullcontext():
-            height, seconds = restart(active) if reason else catch_up()
-            if upgrade:
+        reverted_client = member.client if pending.client_upgrade else None
+        with _with_new_binaries(member, pending, lambda: restart(True, reverted_client)):
+            height, seconds = restart(active, pending.client) if reason else catch_up()
+            if pending.client and has_served_pool and _serves_pool(pending.client) is False:
+                raise RestartError(
+                    f"The execution client of {member.name} no longer answers {POOL_METHOD}, so as the leader it would "
+                    "include no transactions. Check that it is ev-reth and not plain reth, and check its API flags"
+                )
+            if pending.node_upgrade:
                 warnings = guard_check.require_working_guard(member, node, run, clock)
     times = transfer.measure() if transfer else None
     warnings += transfer.warnings if transfer else []
@@ -220,29 +270,35 @@ def step_down(member: Member, node: NodeClient, run: Runner, clock: Clock, *, st
         yield transfer
 
 
-def _restart_service(member: Member, active: bool, run: Runner, clock: Clock) -> None:
+def _restart_service(member: Member, active: bool, client: Client | None, run: Runner, clock: Clock) -> None:
     systemd.reset_failed(member.service, run=run)
     try:
-        if outdated := _find_outdated_client(member, run):
-            pause.restart_with_client(member.unit, outdated[0], run=run, clock=clock)
+        if client:
+            systemd.reload_if_changed(client.service, run=run)
+            systemd.reset_failed(client.service, run=run)
+            pause.restart_with_client(member.unit, client, run=run, clock=clock)
             return
         (systemd.restart if active else systemd.start)(member.service, run=run)
     except HaError as exc:
-        raise RestartError(exc.message) from exc
+        raise RestartError(f"{member.name} did not start: {exc.message}" if client else exc.message) from exc
 
 
 @contextlib.contextmanager
-def _with_new_binary(member: Member, upgrade: binary_upgrade.Upgrade, restart: Callable[[], object]) -> Iterator[None]:
-    """Install the new binary. If the member does not catch up with it, restore the old one and restart."""
-    if upgrade.is_due:
-        upgrade.swap()
+def _with_new_binaries(member: Member, pending: PendingRestart, restart: Callable[[], object]) -> Iterator[None]:
+    """Install the new binaries. If the member does not catch up with them, restore the old ones and restart."""
+    for upgrade in pending.upgrades:
+        if upgrade.is_due:
+            upgrade.swap()
     try:
         yield
     except (RestartError, guard_check.GuardError) as exc:
+        if not pending.upgrades:
+            raise
         error = exc.message.rstrip(".")
     else:
         return
-    upgrade.undo()
+    for upgrade in pending.upgrades:
+        upgrade.undo()
     try:
         restart()
     except RestartError as failure:
@@ -331,5 +387,10 @@ def diagnose(member: Member, seconds: float, run: Runner) -> str:
 
 
 def _rebuild_command(member: Member) -> str:
-    seed = " -e evnode_seed=copy" if member.profile.get("execution") else ""
-    return f"{playbook_command('rebuild')} -e evnode_rebuild={member.name}{seed}"
+    command = f"{playbook_command('rebuild')} -e evnode_rebuild={member.name}"
+    if member.profile.get("execution"):
+        command += " -e evnode_seed=copy"
+    # Without this record, a rebuild cannot find the unit of a client that is down.
+    if member.client and not read_peers(member.unit, member.state_dir):
+        command += f" -e evnode_execution_service={member.client.unit}"
+    return command

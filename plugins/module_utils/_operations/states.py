@@ -172,21 +172,31 @@ def _switch_to_raft(member: Member, check: bool) -> _mode.Change:
     )
 
 
-def check_pending_restart(member: Member, _check: bool) -> StateResult:
-    """Return why ``join_cluster`` would restart the node, and whether the node could start."""
-    from .._member.readiness import NotReadyError, require_ready
+def check_pending_restart(member: Member, check: bool) -> StateResult:
+    """Return why ``join_cluster`` would restart the node, and whether the node and its client could start."""
+    from .._execution_client import upgrade
+    from .._member.readiness import require_ready
     from .restart import find_pending_restart
 
-    reason, upgrade = find_pending_restart(member)
+    pending = find_pending_restart(member, is_rollout=True)
     start_error = None
-    if reason:
-        try:
+    try:
+        if pending.reason:
             require_ready(member)
-        except NotReadyError as exc:
-            start_error = exc.message
-    is_incomplete = upgrade is not None or not _is_enabled(member)
+        if pending.client and member.client and not check:
+            systemd.reload_if_changed(member.client.service)
+            if pending.client_upgrade and pending.client_upgrade.is_due:
+                upgrade.require_working_binary(member, pending.client_upgrade)
+            else:
+                upgrade.require_working_flags(member)
+    except HaError as exc:
+        start_error = exc.message
+    is_incomplete = bool(pending.upgrades) or not _is_enabled(member)
+    unused = upgrade.describe_unused_binary(member.client) if member.client and not member.client_sha256 else None
     return StateResult(
-        [], returned={"restart_reason": reason, "start_error": start_error, "is_incomplete": is_incomplete}
+        [],
+        returned={"restart_reason": pending.reason, "start_error": start_error, "is_incomplete": is_incomplete},
+        warnings=[unused] if unused else [],
     )
 
 

@@ -21,9 +21,9 @@ MODULES = {
         "_da_monitor": """access backoff client_repair config members memory pause_probe position repair_monitor
             repair_unit request service service_monitor turns""",
         "_handover": "protocol settings",
-        "_member": """abandoned_block client_peers client_proxy da_config da_gap da_start da_window disks drain
-            drain_mark election halt incomplete_copy maintenance member mode node_memory pause service_probe
-            successor_rule unwind""",
+        "_member": """abandoned_block client_peers client_proxy client_sandbox da_config da_gap da_start da_window
+            disks drain drain_mark election halt incomplete_copy maintenance member mode node_memory pause
+            service_probe successor_rule unwind""",
         "_node": """client_flags da_blobs da_client da_history da_polling da_position da_progress egress_proxy
             execution flags host_address http_client lag pending_limit quorum raft_probe raft_store rpc""",
         "_system": """as_account daemon duties errors files host_port journal json_text lock masking namespaces
@@ -46,8 +46,8 @@ MODULES = {
         "_facts": "origin",
         "_handover": """after client_ahead coordinator election host messages node participant program protocol
             record refetch removal runtime settings""",
-        "_member": """abandoned_block client_peers client_proxy drain drain_mark fence incomplete_copy isolated_node
-            member mode pause seal unwind""",
+        "_member": """abandoned_block client_peers client_proxy client_sandbox drain drain_mark fence
+            incomplete_copy isolated_node member mode pause seal unwind""",
         "_node": """block_log client_flags execution flags host_address http_client raft_probe raft_snapshots
             raft_store rpc""",
         "_system": """as_account as_user errors files host_port journal json_text masking namespaces nftables

@@ -11,7 +11,7 @@ import hashlib
 from .trusted_path import TrustedPath, join
 
 WATCH, GUARD, DA_MONITOR, GONE_PEERS = "watch", "guard", "da", "gone"
-REPAIR, UNWIND = "repair", "unwind"
+REPAIR, UNWIND, CLIENT_TEST = "repair", "unwind", "client-test"
 PROXY, PROXY_RULES = "proxy", "intercept"
 DAEMONS = (WATCH, GUARD, DA_MONITOR)
 """The services that keep running, and report a version."""

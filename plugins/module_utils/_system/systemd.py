@@ -72,6 +72,12 @@ def has_changed_on_disk(properties: Mapping[str, t.Any], *, run: Runner = _run) 
     return any(time_ns // 1000 >= loaded_us for time_ns in times_ns)
 
 
+def reload_if_changed(unit: str, *, run: Runner = _run) -> None:
+    """Reload systemd if the files of this unit may have changed."""
+    if show(unit, ["NeedDaemonReload"], run=run).get("NeedDaemonReload") == "yes":
+        daemon_reload(run=run)
+
+
 def _find_drop_in_directories(names: Sequence[str], search_path: Sequence[str]) -> Iterator[str]:
     """Yield those of a service, including the ones of its template, of a prefix of its name, and of all services."""
     for directory in search_path:
@@ -268,7 +274,7 @@ def last_exit_summary(unit: str, *, run: Runner = _run) -> str:
 def error_summary(log: Sequence[str]) -> str:
     """Return the last error line of a log, without the usage text that follows it, or else the last three lines."""
     lines = [line for line in log if line.strip()]
-    errors = [line for line in lines if line.startswith(("Error:", "Fatal:"))]
+    errors = [line for line in lines if line.startswith(("Error:", "error:", "Fatal:"))]
     return " | ".join(printable(mask_log_line(line)) for line in errors[-1:] or lines[-3:]) or "no output"
 
 

@@ -19,6 +19,7 @@ from .trusted_path import TrustedPath, join
 
 CHANGES = {
     "binary": "upgrade",
+    "client": "upgrade of the execution clients",
     "settings": "rollout of settings",
     "passphrase": "rotation of the passphrase",
     "jwt": "rotation of the JWT secret",

@@ -50,6 +50,14 @@ class ClientStatus(t.TypedDict):
     hashes: t.Mapping[str, str | None]
 
 
+class ClientSoftware(t.TypedDict):
+    """``version``: as the execution client reports it. ``restart_reason``: what a restart of ``unit`` would apply."""
+
+    unit: str | None
+    version: str | None
+    restart_reason: str | None
+
+
 class ProtectionProblem(t.TypedDict):
     """Why a protection is not in effect. ``protection`` is its id, such as ``raft-firewall``.
 
@@ -198,6 +206,7 @@ class Status(_StatusRequired, total=False):
     pruned_height: int | None
     disk: DiskSpace | None
     memory: Memory
+    client_software: ClientSoftware
     member_units: t.Sequence[str]
     leader_events: t.Sequence[LeaderEvent]
 

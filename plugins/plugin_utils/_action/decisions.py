@@ -18,6 +18,7 @@ from .._health.da_request_size import report_request_size
 from .._health.summary import summarize_run
 from .._health.verification import verify_cluster
 from .._operations.backup import backup_halted_member, backup_member, check_backup_restart
+from .._operations.client_upgrade import plan_client_upgrade, plan_rebuilt_client, read_client_program
 from .._operations.drill import check_da_before_drill, measure_drill, require_clients_routed, require_da_published
 from .._operations.gates import (
     check_leadership_transfer,
@@ -97,6 +98,12 @@ _ROLLOUT = (
     Result.RESTART_LED,
     Result.RESTART_GUARDED,
 )
+_CLIENT_UPGRADE = (
+    Result.RESTART_CLIENT_COMPARED,
+    Result.RESTART_CLIENT_UPGRADE,
+    Result.RESTART_REVERT,
+    Result.RESTART_RESTORED,
+)
 _DECLARED = (
     Decision(backup_halted_member, [Result.DISCOVERY_CHAIN, Result.BACKUP_INSPECTED], uses=[Result.DISCOVERY_CLIENT]),
     Decision(backup_member, _IN_SYNC, uses=[Result.DISCOVERY_CLIENT]),
@@ -119,12 +126,16 @@ _DECLARED = (
     Decision(evaluate_catch_up, [Result.ROLLBACK_CHECK, Result.ROLLBACK_FOLLOWING, Result.ROLLBACK_SYNCED]),
     Decision(evaluate_inspection, [Result.PLAN_MEMBER], uses=[*_CLIENT_PATH, Result.CLIENTS_INSPECTED]),
     Decision(measure_drill, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_CURRENT, Result.DRILL_AFTER]),
+    Decision(
+        plan_client_upgrade, [Result.RESTART_SCOPE, Result.RESTART_CLIENT_COMPARED], uses=[Result.DISCOVERY_CLIENT]
+    ),
+    Decision(plan_rebuilt_client, [Result.DISCOVERY_CHAIN, Result.REBUILD_CLIENT_COMPARED]),
     Decision(plan_removal, [Result.DISCOVERY_CHAIN]),
     Decision(plan_repair_before_rollback, _IN_SYNC),
     Decision(
         plan_revert,
         [Result.DISCOVERY_CHAIN, Result.RESTART_SCOPE, Result.RESTART_ORDERED],
-        uses=[*_ROLLOUT, Result.NODE_CONFIG_WRITTEN],
+        uses=[*_ROLLOUT, *_CLIENT_UPGRADE, Result.NODE_CONFIG_WRITTEN],
     ),
     Decision(
         plan_run,
@@ -139,6 +150,7 @@ _DECLARED = (
         uses=[*_CLIENT_PATH, *_NEW_CLIENTS, Result.CLIENTS_PROBED, Result.PREFLIGHT_DA, Result.PREFLIGHT_LISTENER],
     ),
     Decision(raft_ports, [Result.RAFT_PORTS_READ]),
+    Decision(read_client_program, [Result.DISCOVERY_CHAIN]),
     Decision(rebuild, [*_IN_SYNC, Result.VERIFICATION_STATUS], uses=[Result.DISCOVERY_CLIENT, Result.REBUILD_VERIFIED]),
     Decision(record_halt, [Result.MAINTENANCE_BLOCKED, Result.MAINTENANCE_STOPPED]),
     Decision(
@@ -159,6 +171,8 @@ _DECLARED = (
             Result.NODE_CONFIG_CHECKED,
             Result.RESTART_UPGRADE,
             Result.RESTART_COMPARED,
+            Result.RESTART_CLIENT_COMPARED,
+            Result.RESTART_CLIENT_UPGRADE,
             Result.RESTART_RESTORED,
         ],
     ),
@@ -173,7 +187,13 @@ _DECLARED = (
     Decision(
         restart_order,
         [Result.DISCOVERY_CHAIN, Result.RESTART_BEFORE, Result.RESTART_EXAMINED],
-        uses=[Result.NODE_CONFIG_CHECKED, Result.RESTART_PREVIEW, Result.RESTART_SCOPE, Result.RESTART_UPGRADE],
+        uses=[
+            Result.NODE_CONFIG_CHECKED,
+            Result.RESTART_PREVIEW,
+            Result.RESTART_SCOPE,
+            Result.RESTART_UPGRADE,
+            Result.RESTART_CLIENT_UPGRADE,
+        ],
     ),
     Decision(
         restart_report,

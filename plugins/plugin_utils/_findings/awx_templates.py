@@ -45,7 +45,7 @@ TEMPLATES = (
         ("evnode_rollback_to", "evnode_rollback_lost", "evnode_repair_da"),
     ),
     Template("evnode: migrate", "", ("evnode_approved_plan",)),
-    Template("evnode: upgrade", "restart", _BINARY),
+    Template("evnode: upgrade", "restart", (*_BINARY, "evnode_execution_program", "evnode_execution_program_sha256")),
     Template(
         "evnode: resume after an upgrade",
         "resume",

@@ -86,7 +86,7 @@ DISK_FULL = _declare("disk-full", DEGRADED, NOTICE)
 """A [disk](../operate/monitoring.md#disk-space) of the node, its execution client or the services has under 2 GiB and
 under 5 % free, or Ansible has no space to run a module"""
 MEMORY_LOW = _declare("memory-low", NOTICE)
-"""A member's node uses over 70 % of the [memory](../operate/self-repair.md#memory) that it can get"""
+"""A member's node is [short of memory](../operate/self-repair.md#memory)"""
 PRUNING_TOO_SHORT = _declare("pruning-too-short", DEGRADED)
 """The members [keep too few blocks](../migrate/large-chains.md#blocks-to-keep), so a restart can fail"""
 ABANDONED_BLOCK = _declare("abandoned-block", DEGRADED, DOWN, NOTICE)
@@ -197,14 +197,16 @@ edited manually, an override is invalid, or a member could not be compared"""
 BACKUP_JOBS = _declare("backup-jobs", NOTICE)
 """Only in a migration and a rollback: [backup jobs need new paths](../operate/backup.md#existing-backup-jobs)"""
 BINARY_DIFFERS = _declare("binary-differs", NOTICE)
-"""The members have different node binaries"""
+EXECUTION_VERSION_DIFFERS = _declare("execution-version-differs", NOTICE)
+"""The members have different node binaries, or their execution clients report different versions"""
 RUN_ACTIVE = _declare("run-active", NOTICE)
 STALE_RUN_LOCK = _declare("stale-run-lock", NOTICE, remedy="If it was interrupted, run its playbook again.")
 UNFINISHED_CHANGE = _declare("unfinished-change", NOTICE)
 """Another run holds the [run lock](../troubleshoot/failed-run.md#run-lock), or has left it, a rotation or an upgrade
 behind"""
 RESTART_PENDING = _declare("restart-pending", NOTICE, playbook="restart")
-"""A node still runs with its previous binary or settings. Run [`restart`](../operate/upgrade.md)"""
+"""A node or an execution client still runs with its previous binary or settings. Run
+[`restart`](../operate/upgrade.md)"""
 NO_UNIT = _declare("no-unit", NOTICE)
 OLD_MEMBER = _declare("old-member", NOTICE)
 FULL_NODE_SILENT = _declare("full-node-silent", NOTICE, remedy=CHECK_JOURNAL)

@@ -29,6 +29,7 @@ from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import block_age_s, height_of, profiles_of, settings_of
 from . import catalog
 from . import table as status_table
+from .client_software import client_software_reasons
 from .clients import address_reasons, client_reasons
 from .config import config_reasons
 from .da import health_reasons
@@ -138,6 +139,7 @@ SOURCES: tuple[Source, ...] = (
     memory_reasons,
     short_retention,
     differing_binaries,
+    client_software_reasons,
     lock_reasons,
     unfinished_reasons,
     protection_reasons,

@@ -20,6 +20,7 @@ from . import catalog
 
 _FINISHED_BY = {
     "binary": ("restart", {"evnode_program": "FILE"}),
+    "client": ("restart", {"evnode_execution_program": "FILE"}),
     "settings": ("restart", {}),
     "passphrase": ("rotate", {"evnode_new_passphrase_file": "FILE"}),
     "jwt": ("rotate", {"evnode_new_jwt_secret_file": "FILE"}),

@@ -25,10 +25,12 @@ from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
+from .client_upgrade import HALT_HINT, PROGRAM, ClientUpgradePlan
 from .successor import rank_successors, read_rule
 from .upgrade import UpgradePlan
 
 _ALL = "all"
+_BINARIES = {"evnode_program": "the binary", PROGRAM: "the execution client"}
 _REBOOT = "evnode_reboot is set"
 
 
@@ -122,15 +124,15 @@ def restart_order(run: Run) -> RestartOrder:
         for name in scope["selected"]
         if (reason := _REBOOT if reboots else examined[name].get("restart_reason"))
     }
-    if errors := [examined[name]["start_error"] for name in reasons if examined[name].get("start_error")]:
-        raise HaError(f"{'. '.join(errors)}. No member was restarted.")
+    if errors := {name: examined[name]["start_error"] for name in reasons if examined[name].get("start_error")}:
+        raise HaError(f"{'. '.join(_group_errors(errors))}. No member was restarted.")
     # These need no restart, but an interrupted upgrade has to be completed, or the unit enabled.
     incomplete = [name for name in scope["selected"] if examined[name].get("is_incomplete")]
     running, leaders = find_raft_nodes(statuses), find_leaders(statuses)
     # Stopped members are started first, so they count.
     rule = read_rule(run, next(iter(leaders), ""), list(statuses), Result.RESTART_BEFORE)
     ranking = rank_successors(rule, run.names, statuses)
-    if run.settings.get("evnode_program") or statuses.keys() - set(running):  # the last follower takes over
+    if _list_binaries(run) or statuses.keys() - set(running):  # the last follower takes over
         ranking.sort(key=rule.rank, reverse=True)
     failing = [name for name, status in statuses.items() if status["crashes"] or status["unit_active"] is False]
     # Stopped members come first, because the others are restarted only while these are in sync.
@@ -159,6 +161,15 @@ def restart_order(run: Run) -> RestartOrder:
     }
 
 
+def _group_errors(errors: Mapping[str, str]) -> Iterator[str]:
+    """Yield an error that differs only in the member's name once, with the other members that have it."""
+    members: dict[str, list[str]] = {}
+    for name, error in errors.items():
+        members.setdefault(error.replace(name, "", 1), []).append(name)
+    for first, *others in members.values():
+        yield errors[first] + (f" (likewise on {', '.join(others)})" if others else "")
+
+
 def _choose_canary(
     run: Run,
     order: Sequence[str],
@@ -175,14 +186,17 @@ def _choose_canary(
     upgrade: UpgradePlan | None = run.result(Result.RESTART_UPGRADE)
     if upgrade and not upgrade["needs_canary"]:
         return None
-    if not set(leaders) & {*changed, *(upgrade["due"] if upgrade else ())}:
+    client_upgrade: ClientUpgradePlan | None = run.result(Result.RESTART_CLIENT_UPGRADE)
+    plans = [plan for plan in (upgrade, client_upgrade) if plan]
+    if not set(leaders) & {*changed, *(name for plan in plans for name in plan["due"])}:
         return None
     if not followers:  # an earlier run has updated them
         candidates = [name for name in running if name not in leaders]
-        if upgrade and (upgrade["upgraded"] or not changed):
-            candidates = [name for name in candidates if name in upgrade["upgraded"]]
+        for plan in plans:
+            if plan["upgraded"] or not changed:
+                candidates = [name for name in candidates if name in plan["upgraded"]]
         return next(iter(rank_successors(rule, candidates, run.results.statuses(Result.RESTART_BEFORE))), None)
-    if run.settings.get("evnode_program") or set(followers) - set(running):
+    if _list_binaries(run) or set(followers) - set(running):
         return followers[-1]
     return followers[0]
 
@@ -200,6 +214,8 @@ def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -
     yield from (f"{name}: {reasons[name]}." for name in order)
     if order[-1] in find_leaders(run.results.statuses(Result.RESTART_BEFORE)):
         yield f"{order[-1]} is the leader, so its restart transfers leadership. {describe_expected_transfer(run)}"
+    if run.settings.get(PROGRAM):
+        yield HALT_HINT
     if reboots:
         yield "Each host's address is unavailable while it boots. Clients must use another member's in the meantime."
 
@@ -234,8 +250,13 @@ def _has_restarted(result: Mapping[str, object] | None) -> bool:
 
 
 def _describe_update(run: Run) -> str:
-    binary = str(run.settings.get("evnode_program") or "")
-    return f"the binary {binary}" if binary else "the settings from the inventory"
+    binaries = [f"{_BINARIES[setting]} {value}" for setting, value in _list_binaries(run).items()]
+    return " and ".join(binaries) or "the settings from the inventory"
+
+
+def _list_binaries(run: Run) -> dict[str, str]:
+    """Return the settings with which this run installs a binary."""
+    return {setting: value for setting in _BINARIES if (value := run.settings.get(setting))}
 
 
 def _nothing_to_apply(run: Run) -> str:
@@ -254,7 +275,7 @@ def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
         if name in in_maintenance(run):
             yield f"{name} is in maintenance and was not updated. When it is back, run {command}"
         elif name in run.chain["down"]:
-            binary = " with the same evnode_program" if run.settings.get("evnode_program") else ""
+            binary = f" with the same {' and '.join(_list_binaries(run))}" if _list_binaries(run) else ""
             yield (
                 f"{name} could not be queried and was not updated. The Raft timeouts stay as they are until all "
                 f"members are reachable. When it is back, run {command}{binary}"

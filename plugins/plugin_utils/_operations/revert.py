@@ -11,9 +11,11 @@ import typing as t
 from ...module_utils._system.errors import HaError
 from .._config.da_polling import has_new_binary
 from .._config.snapshot import DA_POLLING
+from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
+from . import client_upgrade
 from .upgrade import describe_undo
 
 _STEPS = (
@@ -27,12 +29,18 @@ _STEPS = (
 
 
 class Revert(t.TypedDict):
+    """``order``: the members that get their previous settings back.
+
+    ``clients``: those whose execution client gets its previous binary back, with the checksum of that binary.
+    """
+
     error: str
     order: Verbatim[t.Sequence[str]]
+    clients: Verbatim[t.Mapping[str, str]]
 
 
 class RolloutChanges(t.TypedDict):
-    """Which of ``settings`` and ``binary`` a rollout marks as unfinished, and which its end or its revert clears."""
+    """Which kinds of change a rollout marks as unfinished, and which its end or its revert clears."""
 
     begun: list[str]
     finished: list[str]
@@ -69,6 +77,13 @@ def rollout_changes(run: Run) -> RolloutChanges:
             changes["reverted"].append("binary")
     if upgrade and {*upgrade["due"], *upgrade["upgraded"]} == set(run.names):
         changes["finished"].append("binary")
+    clients = run.result(Result.RESTART_CLIENT_UPGRADE)
+    if clients and clients["due"]:
+        changes["begun"].append("client")
+        if not set(client_upgrade.list_upgraded(run)) & set(clients["due"]):
+            changes["reverted"].append("client")
+    if clients and clients["completes"]:
+        changes["finished"].append("client")
     if _has_only_lost_the_lock(run):
         changes["reverted"] = []
     return changes
@@ -80,11 +95,14 @@ def plan_revert(run: Run) -> Revert:
     Members that were written together had stopped the chain with their previous settings, so they keep the new ones.
     """
     if _has_only_lost_the_lock(run):
-        return {"error": rollout_error(run), "order": []}
+        return {"error": rollout_error(run), "order": [], "clients": {}}
     plan, written = run.result(Result.RESTART_ORDERED), run.results.parts(Result.NODE_CONFIG_WRITTEN, "modes")
     changed = {*plan["changed_members"], *run.result(Result.RESTART_SCOPE)["frozen"]} - set(plan["written_first"])
     order = [name for name in reversed(plan["order"]) if name in changed and written[name]]
-    return {"error": rollout_error(run), "order": order}
+    # A client that cannot lead would stall the chain at the next failover, on any member that has it.
+    previous = client_upgrade.list_previous_binaries(run) if _errors(run, Result.RESTART_LED) else {}
+    clients = {name: binary["sha256"] for name, binary in previous.items()}
+    return {"error": rollout_error(run), "order": order, "clients": clients}
 
 
 def report_revert(run: Run) -> None:
@@ -110,4 +128,24 @@ def report_revert(run: Run) -> None:
     earlier = [name for name, state in states.items() if not state["changes"]]
     if _errors(run, Result.RESTART_LED) and earlier and changed:
         lines.append(f"{', '.join(earlier)} had these settings before this run, and may be unable to lead.")
-    raise HaError("\n".join([*lines, *describe_undo(run)]))
+    lines += _describe_reverted_clients(run, failed)
+    raise HaError("\n".join([*lines, *describe_undo(run), *client_upgrade.describe_undo(run)]))
+
+
+def _describe_reverted_clients(run: Run, failed: t.Mapping[str, str]) -> t.Iterator[str]:
+    upgraded = client_upgrade.list_upgraded(run)
+    for name in run.result(Result.RESTART_REVERT)["clients"]:
+        if name in failed:
+            rebuild = typed_command("rebuild", evnode_rebuild=name, evnode_seed="copy", **_choose_source(run, upgraded))
+            yield (
+                f"{name} does not work with its previous execution client: {failed[name]}. If the new one has "
+                f"converted its data, run {rebuild}"
+            )
+        elif name not in upgraded:
+            yield f"{name} runs with its previous execution client again."
+
+
+def _choose_source(run: Run, upgraded: t.Collection[str]) -> dict[str, str]:
+    """A rebuilt member gets the binary of the member whose data it copies."""
+    source = next((name for name in run.names if name not in upgraded), None)
+    return {"evnode_seed_from": source} if source else {}

@@ -85,6 +85,7 @@ def request(run: Run) -> Verbatim[Request]:
         _refuse_wrong_target(run)
     _refuse_incomplete_rotation(run, verbs, given)
     _refuse_incomplete_restore(run, verbs, given)
+    _refuse_incomplete_upgrade(run, verbs, given)
     if not verbs:
         _refuse_old_ansible()
         _refuse_unknown_members(run)
@@ -258,6 +259,23 @@ def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t
         raise HaError(
             f"A restore needs {'; and '.join(missing)}. See docs/operate/backup.md#restore. Nothing was changed."
         )
+
+
+def _refuse_incomplete_upgrade(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise HaError for a client binary that the run would ignore, or for an upgrade without any binary.
+
+    The AWX template for upgrades always passes the client's setting, also if it is empty.
+    """
+    setting = "evnode_execution_program"
+    if setting not in given:
+        return
+    if verbs != ["restart"] and run.settings.get(setting):
+        raise HaError(
+            f"{setting} has no effect in this run. Use it with {typed_command('restart')} instead. During a halt, see "
+            "docs/operate/halt.md#upgrade-during-the-halt. Nothing was changed."
+        )
+    if verbs == ["restart"] and not run.settings.get(setting) and not run.settings.get("evnode_program"):
+        raise HaError(f"An upgrade needs a binary. Set evnode_program, {setting} or both. Nothing was changed.")
 
 
 def _refuse_unit_names(run: Run) -> None:

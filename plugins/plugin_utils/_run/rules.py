@@ -49,6 +49,8 @@ RULES = {
     "evnode_drill_budget": Rules(),
     "evnode_environment": Rules(planned="environment"),
     "evnode_execution_peering": Rules(alike=True),
+    "evnode_execution_program": Rules(alike=True),
+    "evnode_execution_program_sha256": Rules(alike=True),
     "evnode_execution_service": Rules(alike=True, planned="execution_service"),
     "evnode_extra_peers": Rules(alike=True, planned="peers"),
     "evnode_fail_on_degraded": Rules(listed=False),

@@ -119,7 +119,7 @@ argument_specs:
       evnode_execution_service:
         description: Name of the execution client's systemd unit (reth or geth), the same on every member.
           With O(main:evnode_seed=copy), its data is copied with the block store. If empty, each joiner's client
-          executes the whole chain again. If set, C(restart) also restarts a client whose binary was replaced, and
+          executes the whole chain again. If set, C(restart) also restarts a client whose binary or unit has changed, and
           self-repair may remove an abandoned block from your own reth.
         type: str
         default: ""
@@ -225,6 +225,14 @@ argument_specs:
         default: ""
       evnode_program_sha256:
         description: SHA-256 checksum of O(evnode_program). Required for a URL.
+        type: str
+        default: ""
+      evnode_execution_program:
+        description: With C(restart), the new binary of the execution client, as a path on the controller or a URL.
+        type: str
+        default: ""
+      evnode_execution_program_sha256:
+        description: SHA-256 checksum of O(evnode_execution_program). Required for a URL.
         type: str
         default: ""
       evnode_allow_unguarded:

@@ -56,6 +56,8 @@ evnode_drill_budget: 10 # maximum downtime in a failover drill
 # --- Restarting the members --------------------------------------------------------------------------------------------
 evnode_program: "" # the new node binary: a file on the controller, or a URL
 evnode_program_sha256: "" # required for a URL
+evnode_execution_program: "" # the new binary of the execution client: a file on the controller, or a URL
+evnode_execution_program_sha256: "" # required for a URL
 evnode_allow_unguarded: false # accept a binary even if the guard does not work with it
 evnode_reboot: false # reboot the hosts, one at a time
 evnode_restart: [] # members to restart even if nothing has changed, or all

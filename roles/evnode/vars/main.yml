@@ -31,6 +31,7 @@ evnode_execution_rpc: "{{ discovery_chain.execution_rpc[inventory_hostname] | de
 # Empty unless both are known, because stopping, starting and copying a client need both.
 evnode_execution_client: >-
   {{ {'unit': evnode_client_unit, 'url': evnode_execution_rpc} if evnode_client_unit and evnode_execution_rpc else {} }}
+evnode_client_upload: /var/lib/evnode-ha/{{ evnode_unit }}/client-program # only root can write to this directory
 
 evnode_http_port: "{{ lookup('evnode.sequencer_ha.run_value', 'watch_port') }}"
 # The parts of the client path that this run sets up or removes: proxy and peers.

@@ -6,6 +6,13 @@
       you no longer need it, and never move it back: the member would vote with an outdated Raft log.
   when: evnode_joins and rebuild_emptied.moved | length > 0
 
+- name: Update the member's execution client
+  ansible.builtin.include_tasks:
+    file: client_binary.yml
+  when:
+    - evnode_copies and hostvars[discovery_chain.joining[0]].rebuild_emptied.is_empty
+    - evnode_node.execution | default(none, true) is not none
+
 - name: Copy the chain data
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.data_sync

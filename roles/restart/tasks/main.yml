@@ -56,6 +56,11 @@
     file: program.yml
   when: restart_is_requested and evnode_program | length > 0
 
+- name: Check the execution client's new binary
+  ansible.builtin.include_tasks:
+    file: client_program.yml
+  when: restart_is_requested and evnode_execution_program | length > 0
+
 - name: Measure the current RTT
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
@@ -94,7 +99,8 @@
     program: "{{ restart_copy }}"
     program_sha256: "{{ restart_wanted_sha256 }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
-  timeout: 300
+    client_sha256: "{{ restart_client_sha256 }}"
+  timeout: 600
   register: restart_examined
 
 - name: Determine the order of the restarts
@@ -170,6 +176,14 @@
     program_sha256: "{{ restart_sha256 }}"
   timeout: 300
   when: restart_completes
+
+- name: Delete the execution client's previous binary
+  evnode.sequencer_ha.member_binary:
+    state: client_upgrade_completed
+    client: "{{ evnode_execution_client }}"
+    client_sha256: "{{ restart_client_program.sha256 }}"
+  timeout: 300
+  when: restart_client_upgrade.completes | default(false) and not ansible_check_mode
 
 - name: End the suspension of self-repair
   ansible.builtin.include_role:

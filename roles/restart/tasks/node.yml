@@ -12,8 +12,9 @@
     allow_unguarded: "{{ evnode_allow_unguarded }}"
     has_run: "{{ restart_upgrade.has_run | default(false) }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
+    client_sha256: "{{ restart_client_sha256 }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   register: restart_joined
   ignore_errors: true # revert.yml reports it
-  when: restart_upgrades or inventory_hostname in restart_ordered.changed_members or not restart_reboots
+  when: restart_upgrades or restart_upgrades_client or inventory_hostname in restart_ordered.changed_members or not restart_reboots

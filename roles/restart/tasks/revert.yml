@@ -34,12 +34,12 @@
         restart_previous: true
       when: inventory_hostname in restart_revert.order
 
-    - name: Restart the reverted members one at a time
-      ansible.builtin.include_tasks:
-        file: revert_member.yml
-      loop: "{{ restart_revert.order }}"
-      loop_control:
-        loop_var: restart_member
+- name: Restart the reverted members one at a time
+  ansible.builtin.include_tasks:
+    file: revert_member.yml
+  loop: "{{ (restart_revert.order + restart_revert.clients | list) | unique }}"
+  loop_control:
+    loop_var: restart_member
 
 - name: End the suspension of self-repair
   ansible.builtin.include_role:

@@ -15,6 +15,9 @@ restart_sha256: "{{ evnode_program_sha256 | lower if restart_from_url else resta
 restart_wanted_sha256: "{{ restart_sha256 if restart_installs else '' }}"
 restart_upgrades: "{{ restart_wanted_sha256 | length > 0 and restart_sha256 != discovery_self.sequencer.binary_sha256 }}"
 restart_copy: /var/lib/evnode-ha/{{ evnode_unit }}/program # only root can write to this directory
+restart_client_sha256: >-
+  {{ restart_client_program.sha256 if restart_client_program is defined and inventory_hostname in restart_scope.selected else '' }}
+restart_upgrades_client: "{{ inventory_hostname in restart_client_upgrade.due | default([]) }}"
 restart_repairs: "{{ inventory_hostname in restart_scope.frozen | default({}) }}"
 # Why the rollout has stopped, empty while it continues.
 restart_error: "{{ lookup('evnode.sequencer_ha.run_value', 'rollout_error') }}"

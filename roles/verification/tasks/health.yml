@@ -4,6 +4,7 @@
     unit: "{{ evnode_unit }}"
     overrides: "{{ evnode_overrides }}"
     health: true
+    client_unit: "{{ evnode_named_client_unit }}"
     config: true
     setting_types: "{{ evnode_config_overrides | default({}, true) | length > 0 }}"
     details: "{{ 'status' in evnode_run_tags }}"

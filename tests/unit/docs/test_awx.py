@@ -32,8 +32,8 @@ ADMINISTRATOR_TASKS = set(
 )
 # They skip the approval, install a binary, or override a check that prevents a fork.
 PRIVILEGED = {
-    "evnode_allow_unguarded", "evnode_approved_plan", "evnode_program", "evnode_resume_accept_lag",
-    "evnode_resume_destroyed", "evnode_rollback_trust", "evnode_take_over",
+    "evnode_allow_unguarded", "evnode_approved_plan", "evnode_execution_program", "evnode_program",
+    "evnode_resume_accept_lag", "evnode_resume_destroyed", "evnode_rollback_trust", "evnode_take_over",
 }  # fmt: skip
 # The inputs of the tasks for administrators.
 WITHOUT_SURVEY = re.compile(r"evnode_(restore_\w+|new_\w+_file|uninstall)")

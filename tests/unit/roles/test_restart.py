@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import base64
 import json
+import os
 from pathlib import Path
 from typing import Any
 
@@ -125,6 +126,71 @@ def test_the_old_leader_and_the_old_binaries_stay_until_the_guards_pass(tmp_path
     assert ("evnode_program=file:///old" in run.shown) is not is_guarded
     ended = ("finished", ["settings", "binary"]) if is_guarded else ("reverted", ["settings"])
     assert marks(run) == [("begun", ["binary"]), ended]
+
+
+def upgrade_clients(tmp_path, **settings):
+    (tmp_path / "reth").write_text("new")
+    settings = {"evnode_execution_program": str(tmp_path / "reth"), "evnode_execution_service": "reth", **settings}
+    hosts, answers = rollout(**settings)
+    for host in hosts.values():
+        host["discovery_chain"]["sequencer"]["execution"] = {"eth_url": "http://127.0.0.1:8545"}
+        host["discovery_chain"]["execution_rpc"] = dict.fromkeys(hosts, "http://127.0.0.1:8545")
+    binaries = {"is_due": True, "is_kept": False, "last_good": {"path": "/old", "sha256": "ab"}}
+    answers["member"] = {"restart_reason": "a new binary is staged for its execution client"}
+    answers["member_binary"] = {"client_binaries": binaries}
+    return hosts, answers, ("-e", f"evnode_client_upload={tmp_path}/upload")
+
+
+def list_client_steps(run):
+    steps = ("joined", "leading", "client_upgrade_completed")
+    calls = [call for call in run.calls if call.arguments.get("state") in steps]
+    return [(call.arguments["state"], call.host, len(call.arguments.get("client_sha256", ""))) for call in calls]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="the upload belongs to root")
+@pytest.mark.parametrize("can_lead", [True, False])
+def test_a_client_that_cannot_lead_is_reverted_before_the_old_leader_gets_it(tmp_path, can_lead):
+    hosts, answers, upload = upgrade_clients(tmp_path)
+    answers["member"]["state=leading"] = {"failed": not can_lead, "msg": "it produced no block"}
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, *upload, code=0 if can_lead else 2)
+    steps = list_client_steps(run)
+    first, canary = steps[0][1], steps[1][1]
+    assert steps[:3] == [("joined", first, 64), ("joined", canary, 64), ("leading", canary, 0)]
+    if can_lead:
+        assert steps[3] == ("joined", "node-2", 64) and len(steps) == 7
+    else:
+        done = ("joined", "client_upgrade_completed")
+        assert sorted(steps[3:]) == sorted((state, name, len("ab")) for name in (first, canary) for state in done)
+    ended = ("finished", ["settings", "client"]) if can_lead else ("reverted", ["settings", "client"])
+    assert marks(run) == [("begun", ["client"]), ended]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="the upload belongs to root")
+def test_a_client_that_fails_on_the_second_member_leaves_a_command_for_the_first(tmp_path):
+    hosts, answers, upload = upgrade_clients(tmp_path)
+    first = run_with_stubs(tmp_path, [role("restart")], hosts, answers, "--check").shown
+    assert "needs a halt instead" in " ".join(first.split())
+    answers["member"]["state=joined"] = {**answers["member"], "node-1": {"failed": True, "msg": "it was rolled back"}}
+    (tmp_path / "second").mkdir()
+    run = run_with_stubs(tmp_path / "second", [role("restart")], hosts, answers, *upload, code=2)
+    assert [host for _state, host, _length in list_client_steps(run)] == ["node-3", "node-1"]
+    shown = " ".join(run.shown.split())
+    assert "is installed on node-3." in shown and "evnode_execution_program=file:///old" in shown
+    assert marks(run) == [("begun", ["client"]), ("reverted", ["settings"])]
+
+
+@pytest.mark.parametrize(
+    ("settings", "error"),
+    [
+        ({"evnode_execution_program": "https://127.0.0.1/reth"}, "needs the file's SHA-256"),
+        ({"evnode_execution_program": "/nonexistent"}, "There is no readable file /nonexistent"),
+        ({"evnode_execution_program_sha256": "ab" * 32}, "but evnode_execution_program_sha256 is abab"),
+    ],
+)
+def test_a_client_binary_that_cannot_be_verified_is_refused(tmp_path, settings, error):
+    hosts, answers, _upload = upgrade_clients(tmp_path, **settings)
+    run = run_with_stubs(tmp_path, [role("restart", "client_program")], hosts, answers, code=2)
+    assert error in " ".join(run.shown.split()) and run.calls == []
 
 
 def test_a_local_binary_must_have_the_stated_checksum(tmp_path: Path) -> None:

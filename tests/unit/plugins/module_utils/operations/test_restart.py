@@ -4,18 +4,26 @@
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
+import os
 import time
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state, pause, seal
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import (
+    binary_upgrade,
+    guard_state,
+    pause,
+    seal,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client, Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_snapshots import Proof
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart as restart_module
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.restart import RestartError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import switch_link
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
@@ -150,7 +158,7 @@ def test_nothing_is_restarted_without_need(restart, binaries):
 def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart, monkeypatch):
     host = started(100)
     host.active.add("geth.service")
-    monkeypatch.setattr(pause, "is_replaced", lambda pid: "start geth.service" not in host.order)
+    monkeypatch.setattr(restart_module, "find_replaced_binary", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
     result = restart(Node([10, 11, 12]), host, client=Client("geth", "127.0.0.1:8545"))
     assert result.changed
@@ -161,13 +169,50 @@ def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart,
 def test_a_leader_that_exits_at_the_transfer_is_restarted_with_its_client(restart, monkeypatch):
     host = started(100)
     host.active.add("geth.service")
-    monkeypatch.setattr(pause, "is_replaced", lambda pid: "start geth.service" not in host.order)
+    monkeypatch.setattr(restart_module, "find_unapplied_change", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
     monkeypatch.setattr(restart_module.Transfer, "elect_successor", lambda *_which: host.active.remove(NODE))
     client = Client("geth", "127.0.0.1:8545")
     restart(Node([10, 11, 12], leader=True), host, client=client, leader_too=True, successor="peer-0:5001")
     # Without the stop, systemd would start the node while its client is down.
     assert host.order == ["systemd-run", f"stop {NODE}", "stop geth.service", "start geth.service", f"start {NODE}"]
+
+
+@pytest.mark.parametrize("is_rollout", [True, False])
+def test_only_a_rolling_restart_applies_an_edit_of_the_clients_unit(restart, monkeypatch, is_rollout):
+    monkeypatch.setattr(restart_module, "find_unapplied_change", lambda *_unit: "its unit has changed")
+    client = Client("geth", "127.0.0.1:8545")
+    assert restart(Node([10]), started(100), check=True, client=client, leader_too=is_rollout).changed is is_rollout
+
+
+@pytest.mark.parametrize(
+    ("load_state", "height", "reason"),
+    [("loaded", None, "its execution client is not running"), ("loaded", 10, ""), ("not-found", None, "")],
+    ids=["stopped", "runs outside its unit", "has no unit"],
+)
+def test_a_named_client_that_is_down_is_started(restart, monkeypatch, load_state, height, reason):
+    host = started(100)
+
+    def run(argv, **options):
+        result = host(argv, **options)
+        return result._replace(stdout=f"{result.stdout}LoadState={load_state}\n")
+
+    monkeypatch.setattr(restart_module, "read_facts", lambda _url: {"height": height})
+    assert restart(Node([10]), run, check=True, client=Client("geth", "127.0.0.1:8545")).reason == reason
+
+
+@pytest.mark.parametrize("is_active", [True, False])
+def test_only_a_stopped_member_is_started_without_a_journal_entry(restart, root_dir, is_active):
+    (root_dir / "state" / "ev-node" / "journal.jsonl").mkdir(parents=True)
+    host = outdated_host()
+    if is_active:
+        with pytest.raises(HaError, match="cannot be written"):
+            restart(Node([10, 11]), host)
+        assert host.order == []
+    else:
+        host.active.clear()
+        (warning,) = restart(Node([10, 11]), host).warnings
+        assert "was not recorded" in warning and NODE in host.active
 
 
 def test_a_unit_that_is_down_is_started_whatever_the_quorum_and_without_its_old_fence(restart, fence):
@@ -317,6 +362,37 @@ def test_a_member_that_does_not_come_back_gets_its_old_binary(restart, binaries)
         restart(Node([10, *DOWN, 10, 11]), host, **binaries.upload("second"))
     assert binaries.installed() == {"evnode": "first"}
     assert host.order.count(f"restart {NODE}") == 2
+
+
+@pytest.mark.parametrize("has_converted", [False, True])
+def test_a_client_that_does_not_come_back_gets_its_old_binary(restart, binaries, monkeypatch, has_converted):
+    upload = binaries.upload("second")
+    planned = binary_upgrade.plan_replacement(
+        str(binaries.directory / "evnode"), Account(os.geteuid(), os.getegid()), *map(upload.get, sorted(upload))
+    )
+    started_with = []
+
+    def start_client(*_client, **_options):
+        started_with.append((binaries.directory / "evnode").read_text())
+        if has_converted or started_with[-1] == "second":
+            raise HaError("reth.service exits after each start")
+
+    monkeypatch.setattr(restart_module, "plan_client_upgrade", lambda *_member: planned)
+    monkeypatch.setattr(pause, "start_client", start_client)
+    with pytest.raises(RestartError, match="rolled back to its previous binary") as raised:
+        restart(Node([10, 11, 12]), started(100), client=Client("reth", "127.0.0.1:8545"))
+    assert started_with == ["second", "first"] and binaries.installed() == {"evnode": "first"}
+    assert ("-e evnode_execution_service=reth" in raised.value.message) is has_converted
+
+
+@pytest.mark.parametrize(("before", "after"), [(True, False), (True, True), (False, False)])
+def test_a_client_that_has_lost_its_pool_api_stops_the_run(restart, monkeypatch, before, after):
+    answers = [before, after]
+    monkeypatch.setattr(restart_module, "find_replaced_binary", lambda *_unit: "its binary was replaced")
+    monkeypatch.setattr(pause, "start_client", lambda *_client, **_options: None)
+    monkeypatch.setattr(restart_module.ExecutionClient, "serves_pool", lambda _client: answers.pop(0))
+    with pytest.raises(RestartError, match="no transactions") if before != after else contextlib.nullcontext():
+        assert restart(Node([10, 11, 12]), started(100), client=Client("reth", "127.0.0.1:8545")).changed
 
 
 class Guard:

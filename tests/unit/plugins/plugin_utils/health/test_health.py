@@ -452,3 +452,33 @@ def test_members_that_are_short_of_memory_get_one_command(is_on, cause):
     assert [(reason["member"], reason["severity"]) for reason in low] == [("node-2", "notice"), ("node-3", "notice")]
     assert "uses 3072 MiB of memory, and can get only 1024 MiB more" in low[0]["message"]
     assert cause in low[0]["remedy"] and "-e evnode_restart=node-2,node-3 " in low[0]["remedy"]
+
+
+def with_clients(*versions, restart_reason=None):
+    software = {"unit": "reth", "restart_reason": restart_reason}
+    return {
+        name: member(name, client_software={**software, "version": each})
+        for name, each in zip(NAMES, versions, strict=False)
+    }
+
+
+@pytest.mark.parametrize(
+    ("versions", "differs"),
+    [
+        (["reth/v2.5.0-189c/x86_64-unknown-linux-gnu", "reth/v2.5.0-189c/aarch64-unknown-linux-gnu", None], False),
+        (["Geth/one/v1.16.2-stable/linux-amd64/go1.24", "Geth/v1.16.2-stable/linux-amd64/go1.25", None], False),
+        (["reth/v2.5.0-189c/x86_64", "reth/v2.5.0-189c/x86_64", "reth/v2.5.1-7b34/x86_64"], True),
+    ],
+)
+def test_execution_clients_with_different_versions_are_a_notice(versions, differs):
+    result = closing(with_clients(*versions))
+    assert result["health"]["state"] == "healthy"
+    assert findings(result) == [("execution-version-differs", None)] * differs
+
+
+@pytest.mark.parametrize("named", ["reth", ""])
+def test_the_command_for_an_outdated_client_names_its_unit(named):
+    results = with_clients(None, None, None, restart_reason="reth.env has changed")
+    reasons = closing(results, settings={"evnode_execution_service": named})["health"]["reasons"]
+    (remedy,) = {reason["remedy"] for reason in reasons if reason["id"] == "restart-pending"}
+    assert remedy.endswith("-e evnode_execution_service=reth") is not bool(named)

@@ -276,3 +276,22 @@ def test_setting_of_a_wrong_type_is_reported_once_with_its_members(name: str, va
         requested(**{name: value})
     assert caught.value.message.startswith("node-1, node-2, node-3: evnode_")
     assert caught.value.message.count(name) == 1
+
+
+@pytest.mark.parametrize(
+    ("tag", "given", "error"),
+    [
+        ("restart", {"evnode_execution_program": "", "evnode_program": ""}, "An upgrade needs a binary"),
+        ("resume", {"evnode_execution_program": "/reth", "evnode_halt": "c"}, "has no effect in this run"),
+        ("restart", {"evnode_execution_program": "", "evnode_program": "/evm"}, None),
+        ("restart", {"evnode_execution_program": "/reth"}, None),
+        ("restart", {"evnode_program": ""}, None),
+    ],
+)
+def test_an_upgrade_without_a_binary_is_refused(monkeypatch, tag, given, error):
+    monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: given)
+    if error:
+        with pytest.raises(HaError, match=error):
+            requested(tag, **given)
+    else:
+        assert requested(tag, **given) == {tag}
