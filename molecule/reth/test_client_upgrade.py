@@ -101,7 +101,8 @@ def test_a_binary_that_fails_later_is_reverted(controller, clients, directory, m
     assert failed.code and cause in failed.text and "rolled back to its previous binary" in failed.text, failed.tail()
     assert clients.list_checksums() == {before[0].sha256}
     assert len(set(clients.read_all()) - set(before)) == 1, "the run has stopped at the first member"
-    assert "Health: healthy" in failed.text and "unfinished-change" not in list_reasons(controller)
+    operator.wait_until_healthy(controller)
+    assert "unfinished-change" not in list_reasons(controller)
 
 
 @pytest.mark.usefixtures("wallet")

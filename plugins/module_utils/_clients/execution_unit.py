@@ -13,6 +13,7 @@ import typing as t
 from .._execution_client.source import SETTINGS, SourceError, find_unit, read_environment_file
 from .._facts import client_unit, discovery
 from .._member.client_peers import FLAGS_VARIABLE, is_managed_client, read_peers
+from .._member.disks import read_directories
 from .._member.member import Member
 from .._node.client_flags import LISTENERS, Listener, parse_flags
 from .._node.enode import derive_id
@@ -66,13 +67,14 @@ class ExecutionUnit(t.NamedTuple):
 
 def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
     """Return the member's client. Raise HaError, with a reason that ends a sentence, if no unit runs one."""
-    recorded = read_peers(member.unit, member.state_dir)
+    peers = read_peers(member.unit, member.state_dir)
+    recorded = peers.client_unit if peers else read_directories(member.unit).client_unit
     try:
         unit = named_unit or find_unit(member.execution_url("engine_url"), discovery.Host())
     except SourceError as exc:
         if not recorded:
             raise HaError("it is stopped, or does not run in a systemd unit") from exc
-        unit = recorded.client_unit
+        unit = recorded
     raw, _root = client_unit.read_unit(unit)
     kind, data_dir = client_unit.kind_of(raw["binary"]), client_unit.data_dir(raw["arguments_by_root"])
     if not kind or not data_dir:

@@ -18,11 +18,17 @@ from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import ESTABLISHED, read_variable, tcp_sockets
 from .._system.trusted_path import TrustedPath, join
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+
+if t.TYPE_CHECKING:
+    from .member import Member
 
 FLAGS_VARIABLE = "EVNODE_PEER_FLAGS"
 """The end of a managed client's command line. A drop-in sets it, so that the rest of the unit can still be edited."""
 VERSION_VARIABLE = "EVNODE_PEER_VERSION"
 DROP_IN = "evnode-peers.conf"
+_REDIAL_TIMEOUT_S = 90
+"""Two attempts: geth dials a peer every 35 s, and reth every 30 s."""
 
 
 class Peers(t.NamedTuple):
@@ -67,3 +73,18 @@ def is_managed_client(client_unit: str, unit_dir: TrustedPath) -> bool:
     """Return whether a run has installed or adopted this execution client."""
     text = (read_bytes(join(unit_dir, f"{client_unit}.service")) or b"").decode("utf-8", "replace")
     return text.startswith((MARK, ADOPTED_CLIENT_MARK))
+
+
+def wait_for_client_peers(member: Member, clock: Clock = SYSTEM_CLOCK) -> None:
+    """Let the execution clients reconnect after one has restarted. The next check reports those that have not."""
+    peers = read_peers(member.unit, member.state_dir)
+    if not peers or not peers.is_enabled:
+        return
+    readings: list[bool] = []
+
+    def stays_connected() -> bool:
+        """Two clients that dial each other at the same moment drop both connections, so one reading is not enough."""
+        readings.append(peers.is_connected_to_all(member.me["address"]))
+        return readings[-2:] == [True, True]
+
+    wait_until(stays_connected, bool, timeout=_REDIAL_TIMEOUT_S, interval=1, clock=clock)

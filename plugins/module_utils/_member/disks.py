@@ -29,11 +29,15 @@ _ESCAPED = re.compile(r"\\([0-7]{3})")
 
 
 class Directories(t.NamedTuple):
-    """Absolute paths without symbolic links. Each file system is named after the first path on it."""
+    """Absolute paths without symbolic links. Each file system is named after the first path on it.
+
+    ``client_unit``: where those of the client come from. A client that is down cannot be found by its port.
+    """
 
     node: t.Sequence[str] = ()
     client: t.Sequence[str] = ()
     services: t.Sequence[str] = ()
+    client_unit: str | None = None
 
     @property
     def paths(self) -> list[str]:

@@ -9,21 +9,16 @@ from __future__ import annotations
 import shlex
 import typing as t
 
-from .._member.client_peers import read_peers
 from .._system import systemd
 from .._system.nftables import table_name
 from .._system.process import run as _run
 from .._system.systemd import UnitError, run_after
-from .._system.wait import SYSTEM_CLOCK, wait_until
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
     from .._system.process import Runner
-    from .._system.wait import Clock
 
 _FAULT_DURATION_S = 10
-_REDIAL_TIMEOUT_S = 90
-"""Two attempts: geth dials a peer every 35 s, and reth every 30 s."""
 
 
 def _table(unit: str) -> str:
@@ -67,18 +62,3 @@ def _isolation_rules(member: Member) -> str:
             family = "ip6" if ":" in peer else "ip"
             lines.append(f"add rule inet {table} {chain} {family} {direction} {peer} drop")
     return "\n".join([*lines, ""])
-
-
-def wait_for_client_peers(member: Member, clock: Clock = SYSTEM_CLOCK) -> None:
-    """Let the execution clients reconnect after one has restarted. The next check reports those that have not."""
-    peers = read_peers(member.unit, member.state_dir)
-    if not peers or not peers.is_enabled:
-        return
-    readings: list[bool] = []
-
-    def stays_connected() -> bool:
-        """Two clients that dial each other at the same moment drop both connections, so one reading is not enough."""
-        readings.append(peers.is_connected_to_all(member.me["address"]))
-        return readings[-2:] == [True, True]
-
-    wait_until(stays_connected, bool, timeout=_REDIAL_TIMEOUT_S, interval=1, clock=clock)

@@ -8,18 +8,16 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
-from .._execution_client.upgrade import plan_upgrade as plan_client_upgrade
 from .._facts import node_error, unrecoverable
-from .._member import binary_upgrade, fence, pause
-from .._member.client_changes import find_replaced_binary, find_unapplied_change
-from .._member.client_peers import read_peers
+from .._member import fence, pause
+from .._member.client_peers import read_peers, wait_for_client_peers
 from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
 from .._member.drain import plan_drain
 from .._member.drain_mark import reopen_ports
 from .._member.election import Transfer, TransferError, TransferTimes
 from .._member.member import Client
-from .._member.mode import current, restart_reason
-from .._node.execution import POOL_METHOD, ExecutionClient, ExecutionError, read_facts
+from .._member.mode import current
+from .._node.execution import POOL_METHOD, ExecutionClient, ExecutionError
 from .._node.quorum import quorum
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
@@ -33,6 +31,7 @@ from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from . import guard_check
 from .backlog import has_last_block_of_pause, wait_for_backlog
+from .pending_restart import PendingRestart, find_pending_restart
 from .repair_client import find_abandoned_height, repair_client
 
 if t.TYPE_CHECKING:
@@ -103,59 +102,6 @@ def wait_for_peers_in_sync(member: Member, clock: Clock) -> list[int]:
     return t.cast("list[int]", waited.last)
 
 
-class PendingRestart(t.NamedTuple):
-    """``reason``: empty if the member needs no restart. ``client``: set if that restarts with the node.
-
-    The upgrades are due or unfinished.
-    """
-
-    reason: str = ""
-    client: Client | None = None
-    node_upgrade: binary_upgrade.Upgrade | None = None
-    client_upgrade: binary_upgrade.Upgrade | None = None
-
-    @property
-    def upgrades(self) -> list[binary_upgrade.Upgrade]:
-        return [upgrade for upgrade in (self.node_upgrade, self.client_upgrade) if upgrade]
-
-
-def find_pending_restart(member: Member, *, is_rollout: bool, run: Runner = _run) -> PendingRestart:
-    """Only a rolling restart applies an edit of the client's unit, because it has tested the flags on all members."""
-    node_upgrade = binary_upgrade.plan_upgrade(member) if member.program_sha256 else None
-    client_upgrade = plan_client_upgrade(member, run)
-    if node_upgrade and node_upgrade.is_due:
-        node_reason = "a new binary is staged"
-    else:
-        node_reason = member.restart_reason or restart_reason(member.config_dir, member.unit, "raft", run=run)
-    if client_upgrade and client_upgrade.is_due:
-        client, client_reason = member.client, "a new binary is staged for its execution client"
-    else:
-        client, client_reason = _find_outdated_client(member, is_rollout, run) or (None, "")
-    return PendingRestart("; ".join(filter(None, [node_reason, client_reason])), client, node_upgrade, client_upgrade)
-
-
-def _find_outdated_client(member: Member, is_rollout: bool, run: Runner) -> tuple[Client, str] | None:
-    """Return the member's execution client and the reason, if it needs a restart."""
-    peers = read_peers(member.unit, member.state_dir)
-    if peers and peers.needs_restart(run):
-        client = Client(peers.client_unit, member.execution_url("eth_url"))
-        return client, "its execution client's peers have changed"
-    find_change = find_unapplied_change if is_rollout else find_replaced_binary
-    if member.client and (reason := find_change(member.client.unit, run)):
-        return member.client, reason
-    if member.client and _is_down(member.client, run):
-        return member.client, "its execution client is not running"
-    return None
-
-
-def _is_down(client: Client, run: Runner) -> bool:
-    """A client that responds may run outside this unit, and must not get a second process."""
-    state = systemd.show(client.service, ["LoadState", "ActiveState"], run=run)
-    if state.get("LoadState") != "loaded" or state.get("ActiveState") == "active":
-        return False
-    return read_facts(client.url)["height"] is None
-
-
 def _serves_pool(client: Client) -> bool | None:
     """Only a leader needs that call, and it keeps producing empty blocks without it. None if the client is silent."""
     with contextlib.suppress(ExecutionError):
@@ -195,6 +141,8 @@ def restart_if_needed(
         # A restart would stop block production. The changes take effect at the next start.
         pending = PendingRestart()
     reason = pending.reason
+    peers = read_peers(member.unit, member.state_dir) if pending.client else None
+    had_peers = peers is not None and peers.is_connected_to_all(member.me["address"])
     with contextlib.ExitStack() as stack:
         for upgrade in pending.upgrades:
             if upgrade.is_due and not check:
@@ -249,6 +197,9 @@ def restart_if_needed(
     if member.intake_ports:
         # A handover leaves the client ports closed if the first leader produced no block in time.
         reopen_ports(member.unit, run=run)
+    if pending.client and had_peers:
+        # Peers redial only after a while. Meanwhile, the next restart could leave a pool without a way to the leader.
+        wait_for_client_peers(member, clock)
     if reason:
         wait_for_backlog(member, node, clock)
         record("settled", {"height": height, "seconds": round(seconds, 3)})
@@ -387,10 +338,5 @@ def diagnose(member: Member, seconds: float, run: Runner) -> str:
 
 
 def _rebuild_command(member: Member) -> str:
-    command = f"{playbook_command('rebuild')} -e evnode_rebuild={member.name}"
-    if member.profile.get("execution"):
-        command += " -e evnode_seed=copy"
-    # Without this record, a rebuild cannot find the unit of a client that is down.
-    if member.client and not read_peers(member.unit, member.state_dir):
-        command += f" -e evnode_execution_service={member.client.unit}"
-    return command
+    seed = " -e evnode_seed=copy" if member.profile.get("execution") else ""
+    return f"{playbook_command('rebuild')} -e evnode_rebuild={member.name}{seed}"

@@ -176,7 +176,7 @@ def check_pending_restart(member: Member, check: bool) -> StateResult:
     """Return why ``join_cluster`` would restart the node, and whether the node and its client could start."""
     from .._execution_client import upgrade
     from .._member.readiness import require_ready
-    from .restart import find_pending_restart
+    from .pending_restart import find_pending_restart
 
     pending = find_pending_restart(member, is_rollout=True)
     start_error = None
@@ -295,7 +295,7 @@ def inject_fault(member: Member, check: bool) -> StateResult:
 
 def wait_for_peers(member: Member, _check: bool) -> StateResult:
     """Wait for the peers of the execution client. A timeout is no failure."""
-    from .drill import wait_for_client_peers
+    from .._member.client_peers import wait_for_client_peers
 
     wait_for_client_peers(member)
     return StateResult([])

@@ -23,6 +23,7 @@ from .._system.trusted_path import parent
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
+    from .._types.readings import Raw
 
 _RETH_DATABASES = ("db", "static_files", "rocksdb")
 """Each may be a volume of its own, or a link to one."""
@@ -35,9 +36,10 @@ def install(member: Member, *, check: bool) -> list[str]:
     watch_state = f"{STATE_DIRECTORIES}/private/{state_directory(member.unit)}"
     directories = Directories(
         node=_resolve([locate(str(node["db_path"])), member.raft_dir, node["home"]]),
-        client=_resolve(_find_client_directories(member)),
         services=_resolve([member.state, watch_state, parent(path), os.path.dirname(member.run_dir)]),
     )
+    if node.get("execution"):
+        directories = _add_client(member, directories)
     content = json.dumps(directories._asdict()).encode()
     if not os.path.isdir(parent(path)) or not files.needs_write(path, content, mode=0o644):
         return []
@@ -50,14 +52,19 @@ def _resolve(paths: t.Iterable[str]) -> list[str]:
     return list(dict.fromkeys(map(os.path.realpath, paths)))
 
 
-def _find_client_directories(member: Member) -> t.Sequence[str]:
-    """Return the recorded ones if the client's unit is unknown, as while it is stopped and not in the inventory."""
-    if not member.profile.get("execution"):
-        return []
+def _add_client(member: Member, directories: Directories) -> Directories:
+    """Keep the recorded client if its unit is unknown, as while it is stopped and not in the inventory."""
     try:
-        raw, _root = client_unit.read_unit(_find_client_unit(member))
+        unit = _find_client_unit(member)
+        raw, _root = client_unit.read_unit(unit)
     except HaError:
-        return read_directories(member.unit, member.config_dir).client
+        recorded = read_directories(member.unit, member.config_dir)
+        return directories._replace(client=recorded.client, client_unit=recorded.client_unit)
+    paths = _list_client_directories(raw)
+    return directories._replace(client=_resolve(paths), client_unit=unit if paths else None)
+
+
+def _list_client_directories(raw: Raw) -> list[str]:
     arguments = raw["arguments_by_root"]
     data_dir, kind = client_unit.data_dir(arguments), client_unit.kind_of(raw["binary"])
     paths = [data_dir] if data_dir else []

@@ -28,7 +28,7 @@ evnode_copy_timeout: 86400 # for each of the two passes of a copy
 evnode_copy_max_stop: 0 # for the follower that stops for a copy or a backup; 0 is 60, or 180 with an execution client
 evnode_copy_accept_downtime: 0 # confirms a longer stop of a source without which no block is produced
 evnode_copy_port: 0 # TCP port on the source of a copy; 0 picks a free one
-evnode_execution_service: "" # the execution client's unit; set it to copy its data, restart it after an upgrade, and let self-repair unwind it
+evnode_execution_service: "" # the execution client's unit; set it to copy its data, restart it after a change, and let self-repair unwind it
 
 # --- The cutover ------------------------------------------------------------------------------------------------------
 evnode_intake_ports: [] # client ports to drain before a planned stop; by default, those of the node's own process

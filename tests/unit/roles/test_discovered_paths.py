@@ -23,11 +23,11 @@ _MODULE = re.compile(r"(?!evnode\.sequencer_ha\.)\w+\.\w+\.(\w+)|(action|local_a
 # The variables that the other modules may use. ansible-lint requires the full name of a module.
 _ALLOWED = {
     # From the inventory.
-    "evnode_unit", "evnode_program",
+    "evnode_unit", "evnode_program", "evnode_execution_program", "restart_client_program.file",
     # Below a directory that only root can write.
-    "restart_copy",
+    "restart_copy", "evnode_client_upload",
     # A checksum.
-    "restart_sha256", "evnode_program_sha256",
+    "restart_sha256", "evnode_program_sha256", "restart_client_program.sha256",
 }  # fmt: skip
 
 

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_peers
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_peers import Peers
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import drill
@@ -60,7 +61,7 @@ def test_no_fault_is_injected_without_its_recovery_timer(kind: str, expected: li
 )
 def test_the_wait_for_the_execution_clients_peers(monkeypatch, fake_clock, peers, connected_at, waits_s) -> None:
     start = fake_clock.monotonic()
-    monkeypatch.setattr(drill, "read_peers", lambda *_args: peers)
+    monkeypatch.setattr(client_peers, "read_peers", lambda *_args: peers)
     monkeypatch.setattr(Peers, "is_connected_to_all", lambda *_args: fake_clock.monotonic() - start in connected_at)
-    drill.wait_for_client_peers(LEADER, fake_clock)
+    client_peers.wait_for_client_peers(LEADER, fake_clock)
     assert fake_clock.monotonic() - start == waits_s

@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_snapshots import Proof
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import pending_restart
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart as restart_module
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.restart import RestartError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
@@ -158,7 +159,7 @@ def test_nothing_is_restarted_without_need(restart, binaries):
 def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart, monkeypatch):
     host = started(100)
     host.active.add("geth.service")
-    monkeypatch.setattr(restart_module, "find_replaced_binary", lambda *_unit: "its binary was replaced")
+    monkeypatch.setattr(pending_restart, "find_replaced_binary", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
     result = restart(Node([10, 11, 12]), host, client=Client("geth", "127.0.0.1:8545"))
     assert result.changed
@@ -169,7 +170,7 @@ def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart,
 def test_a_leader_that_exits_at_the_transfer_is_restarted_with_its_client(restart, monkeypatch):
     host = started(100)
     host.active.add("geth.service")
-    monkeypatch.setattr(restart_module, "find_unapplied_change", lambda *_unit: "its binary was replaced")
+    monkeypatch.setattr(pending_restart, "find_unapplied_change", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
     monkeypatch.setattr(restart_module.Transfer, "elect_successor", lambda *_which: host.active.remove(NODE))
     client = Client("geth", "127.0.0.1:8545")
@@ -180,7 +181,7 @@ def test_a_leader_that_exits_at_the_transfer_is_restarted_with_its_client(restar
 
 @pytest.mark.parametrize("is_rollout", [True, False])
 def test_only_a_rolling_restart_applies_an_edit_of_the_clients_unit(restart, monkeypatch, is_rollout):
-    monkeypatch.setattr(restart_module, "find_unapplied_change", lambda *_unit: "its unit has changed")
+    monkeypatch.setattr(pending_restart, "find_unapplied_change", lambda *_unit: "its unit has changed")
     client = Client("geth", "127.0.0.1:8545")
     assert restart(Node([10]), started(100), check=True, client=client, leader_too=is_rollout).changed is is_rollout
 
@@ -197,7 +198,7 @@ def test_a_named_client_that_is_down_is_started(restart, monkeypatch, load_state
         result = host(argv, **options)
         return result._replace(stdout=f"{result.stdout}LoadState={load_state}\n")
 
-    monkeypatch.setattr(restart_module, "read_facts", lambda _url: {"height": height})
+    monkeypatch.setattr(pending_restart, "read_facts", lambda _url: {"height": height})
     assert restart(Node([10]), run, check=True, client=Client("geth", "127.0.0.1:8545")).reason == reason
 
 
@@ -377,18 +378,18 @@ def test_a_client_that_does_not_come_back_gets_its_old_binary(restart, binaries,
         if has_converted or started_with[-1] == "second":
             raise HaError("reth.service exits after each start")
 
-    monkeypatch.setattr(restart_module, "plan_client_upgrade", lambda *_member: planned)
+    monkeypatch.setattr(pending_restart, "plan_client_upgrade", lambda *_member: planned)
     monkeypatch.setattr(pause, "start_client", start_client)
     with pytest.raises(RestartError, match="rolled back to its previous binary") as raised:
         restart(Node([10, 11, 12]), started(100), client=Client("reth", "127.0.0.1:8545"))
     assert started_with == ["second", "first"] and binaries.installed() == {"evnode": "first"}
-    assert ("-e evnode_execution_service=reth" in raised.value.message) is has_converted
+    assert ("-e evnode_rebuild=node-2" in raised.value.message) is has_converted
 
 
 @pytest.mark.parametrize(("before", "after"), [(True, False), (True, True), (False, False)])
 def test_a_client_that_has_lost_its_pool_api_stops_the_run(restart, monkeypatch, before, after):
     answers = [before, after]
-    monkeypatch.setattr(restart_module, "find_replaced_binary", lambda *_unit: "its binary was replaced")
+    monkeypatch.setattr(pending_restart, "find_replaced_binary", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause, "start_client", lambda *_client, **_options: None)
     monkeypatch.setattr(restart_module.ExecutionClient, "serves_pool", lambda _client: answers.pop(0))
     with pytest.raises(RestartError, match="no transactions") if before != after else contextlib.nullcontext():
