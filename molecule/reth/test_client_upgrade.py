@@ -102,7 +102,7 @@ def test_a_binary_that_fails_later_is_reverted(controller, clients, directory, m
     assert clients.list_checksums() == {before[0].sha256}
     assert len(set(clients.read_all()) - set(before)) == 1, "the run has stopped at the first member"
     operator.wait_until_healthy(controller)
-    assert "unfinished-change" not in list_reasons(controller)
+    assert "unfinished-change" not in list_reasons(controller) and clients.list_leftovers() == []
 
 
 @pytest.mark.usefixtures("wallet")
@@ -115,7 +115,7 @@ def test_a_canary_that_cannot_lead_reverts_all_followers(lab, controller, client
     failed = upgrade(controller, "cannot-lead", directory / "reth", "-e", fails_on_leader)
     assert failed.code and failed.text.count("runs with its previous execution client again") >= 2, failed.tail()
     assert clients.read(leader) == before and clients.list_checksums() == {before.sha256}
-    assert "unfinished-change" not in list_reasons(controller)
+    assert "unfinished-change" not in list_reasons(controller) and clients.list_leftovers() == []
 
 
 @pytest.mark.usefixtures("wallet")

@@ -68,9 +68,12 @@ def test_the_printed_command_restarts_every_node_that_is_short_of_memory(lab, co
 
 
 def test_every_member_restarts_in_time(lab, controller, note):
-    controller.run_tags("repair")
+    controller.run_tags("all")
     first, down_together = history.height(lab, power.wait_for_leader(lab)), {}
     with MemoryLimit(lab, LIMIT) as limit, send_load(lab) as client:
+        # A monitor that has seen more memory within the last hour would blame another process.
+        for host in lab.hosts:
+            machine.execute(host, ["systemctl", "restart", f"evnode-da-{lab.layout.unit}"])
         ends_at = time.monotonic() + SURVIVES_S
         while time.monotonic() < ends_at and not limit.killed:
             if len(down := [host.name for host in lab.hosts if history.height(lab, host) is None]) > 1:

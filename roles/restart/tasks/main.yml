@@ -103,6 +103,13 @@
   timeout: 600
   register: restart_examined
 
+- name: Remove the uploads before a refusal
+  ansible.builtin.include_tasks:
+    file: remove_upload.yml
+  when:
+    - restart_client_upgrade is defined
+    - restart_scope.selected | map('extract', hostvars, 'restart_examined') | selectattr('start_error', 'string') | length > 0
+
 - name: Determine the order of the restarts
   evnode.sequencer_ha.decide:
     about: restart_order

@@ -51,6 +51,11 @@
     lock_changes: "{{ restart_changes.reverted }}"
   when: restart_changes.reverted | length > 0
 
+- name: Remove the uploads of members that were not reached
+  ansible.builtin.include_tasks:
+    file: remove_upload.yml
+  when: restart_client_upgrade is defined
+
 - name: Report the failure
   evnode.sequencer_ha.decide:
     about: report_revert
