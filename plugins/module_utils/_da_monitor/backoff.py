@@ -17,7 +17,7 @@ from .._system.trusted_path import TrustedPath, join, parent
 _MIN_PAUSE_S, _MAX_PAUSE_S = 60.0, 3600.0
 _RESET_AFTER_S = 1800.0
 """A member that has needed no repair for this long after its pause starts with the shortest one again."""
-_MIN_ROUTINE_INTERVAL_S = 300.0
+_MIN_ROUTINE_INTERVAL_S = 240.0
 _MAX_DOUBLINGS = 10
 
 

@@ -64,9 +64,11 @@ class MemoryTrend:
             return False
         used = min(each.used for each in self._samples if each.at >= now - _BURST_S)
         lasting = NodeMemory(used, sample.used + sample.available - used)
-        if not lasting.is_low(self._predict_growth(now, used)):
+        rate = self._measure_rate(now, used)
+        if not lasting.is_low(rate * self._lead_time_s):
             return False
-        freed = int(used - self._settled_size)
+        # The settled size already contains the growth of the first minutes.
+        freed = int(used - max(self._settled_size - rate * _SETTLED_AFTER_S, 0))
         capacity = max(min(each.used, used) + each.available for each in self._samples)
         if freed >= _MIN_FREED_SHARE * capacity:
             return True
@@ -94,9 +96,9 @@ class MemoryTrend:
         while self._samples[0].at < sample.at - _CAPACITY_WINDOW_S:
             self._samples.popleft()
 
-    def _predict_growth(self, now: float, used: int) -> float:
-        """Return by how much the node would grow until every member has had its turn."""
+    def _measure_rate(self, now: float, used: int) -> float:
+        """Return the recent growth in bytes per second."""
         earlier = next(each for each in self._samples if each.at >= now - self._lead_time_s)
         # Go's heap grows in steps, and is collected at least every two minutes.
         span_s = max(now - earlier.at - _BURST_S, _SETTLED_AFTER_S)
-        return max(used - earlier.used, 0) / span_s * self._lead_time_s
+        return max(used - earlier.used, 0) / span_s

@@ -315,3 +315,11 @@ def test_a_leader_that_is_short_of_memory_hands_over(member, unusable, successor
         member.changes[name] = {"memory_available_bytes": number, "da_node_usable": int(name not in unusable)}
     requests, _left = run_with_memory(member, 700, lambda uptime_s: 200 + uptime_s)
     assert [request[1:] for request in requests] == ([(LOW_MEMORY, successor)] if successor else [])
+
+
+@pytest.mark.parametrize("started_at", range(-80, 1, 20))
+def test_a_node_that_starts_large_can_still_miss_a_turn(member, started_at):
+    """As a former leader, in a lab whose followers are killed after ten minutes."""
+    member.started_at = started_at
+    requests, left = run_with_memory(member, 400, lambda uptime_s: 280 + uptime_s, lambda _now: 720)
+    assert requests and left >= CYCLE_S
