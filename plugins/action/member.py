@@ -27,7 +27,10 @@ _MOVED = (
     (
         member_binary.ActionModule,
         ("binaries_recorded", "binary_tested", "binary_compared", "guard_checked", "upgrade_completed"),
-        ("program", "program_sha256", "application_flags", "allow_unguarded", "has_run", "timeout"),
+        (
+            "program", "program_sha256", "application_flags", "allow_unguarded", "has_run", "timeout", "client",
+            "client_sha256",
+        ),
     ),
     (member_files.ActionModule, ("configured", "config_checked"), ("files",)),
     (
@@ -35,12 +38,13 @@ _MOVED = (
         ("firewall_read", "firewall_probing", "firewall_installed", "firewall_extended", "firewall_removed"),
         ("addresses",),
     ),
-)
+)  # fmt: skip
 _EARLIER_OPTIONS = frozenset(
     {
         "addresses", "allow_unguarded", "application_flags", "client", "environment", "fault", "files", "has_run",
         "intake_ports", "keep_running_guard", "keep_staged", "leader_too", "members_down", "only_installed", "program",
         "program_sha256", "restart_reason", "role", "run_key", "self_repair", "successor", "timeout", "watch_port",
+        "client_sha256",
     }
 )  # fmt: skip
 

@@ -75,13 +75,16 @@ def read_client_program(run: Run) -> Verbatim[ClientProgram]:
     return {"sha256": digest.hexdigest(), "file": path}
 
 
-def _read_binaries(run: Run, variable: Result = Result.RESTART_CLIENT_COMPARED) -> dict[str, ClientBinaries]:
+def _read_binaries(run: Run, variable: Result) -> dict[str, ClientBinaries]:
     return {name: found for name, found in run.results.parts(variable, "client_binaries").items() if found}
 
 
 def plan_client_upgrade(run: Run) -> Verbatim[ClientUpgradePlan]:
     """Plan the upgrade of the selected members. Raises HaError if the binary of one cannot be replaced."""
-    binaries, selected = _read_binaries(run), run.result(Result.RESTART_SCOPE)["selected"]
+    binaries, selected = (
+        _read_binaries(run, Result.RESTART_CLIENT_COMPARED),
+        run.result(Result.RESTART_SCOPE)["selected"],
+    )
     for name in selected:
         if not find_client_unit(run, name):
             raise HaError(
@@ -123,7 +126,7 @@ def list_previous_binaries(run: Run) -> dict[str, KeptBinary]:
     upgraded = list_upgraded(run)
     return {
         name: last_good
-        for name, found in _read_binaries(run).items()
+        for name, found in _read_binaries(run, Result.RESTART_CLIENT_COMPARED).items()
         if name in upgraded and (last_good := found["last_good"]) and not found["is_kept"]
     }
 

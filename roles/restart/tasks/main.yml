@@ -108,7 +108,9 @@
     file: remove_upload.yml
   when:
     - restart_client_upgrade is defined
-    - restart_scope.selected | map('extract', hostvars, 'restart_examined') | selectattr('start_error', 'string') | length > 0
+    - >-
+      restart_scope.selected | map('extract', hostvars, 'restart_examined') | selectattr('start_error', 'defined')
+      | selectattr('start_error', 'string') | list | length > 0
 
 - name: Determine the order of the restarts
   evnode.sequencer_ha.decide:

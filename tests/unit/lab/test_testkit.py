@@ -117,7 +117,7 @@ def test_an_accepted_transaction_is_counted_if_it_is_lost_or_included_twice(tmp_
     monkeypatch.setattr(clients, "_SETTLE_S", -1)
     lab, blocks = from_environment({}, tmp_path), {2: [b"once", b"twice"], 3: [b"twice", b"foreign"]}
     client = clients.Client(lab, lab.hosts[0])
-    monkeypatch.setattr(client, "_read_block", lambda _host, height: blocks[height])
+    monkeypatch.setattr(client, "_read_block", lambda _host, height, _by_hash: blocks[height])
     errors = {b"once": None, b"twice": None, b"lost": None, b"refused": "status 503"}
     client.sent = _once, twice, lost, refused = [clients.Sent(tx, 0, 0, 0, error) for tx, error in errors.items()]
     count = client.count()

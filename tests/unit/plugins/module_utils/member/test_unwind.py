@@ -91,7 +91,7 @@ class Host:
 @pytest.fixture
 def host(monkeypatch, tmp_path):
     fake = Host(tmp_path)
-    monkeypatch.setattr(unwind, "_RUNTIME_UNITS", str(tmp_path))
+    monkeypatch.setattr(unwind.client_sandbox, "_RUNTIME_UNITS", str(tmp_path))
     monkeypatch.setattr(unwind, "_read_arguments", lambda *_arguments: fake.arguments)
     for module in (unwind, unwind.pause):
         monkeypatch.setattr(module, "ExecutionClient", lambda _url: fake)
