@@ -23,7 +23,7 @@ _CGROUPS = TrustedPath("/sys/fs/cgroup")
 _MAX_FILE_BYTES = 1 << 20
 _LOW_SHARE = 0.7  # the alert fires later, at 0.8
 _RESERVE_BYTES = 1 << 30
-"""While its database writes or compacts a table, the node needs up to 600 MiB more for about a minute."""
+"""While its database writes or compacts a table, the node needs up to 900 MiB more for about a minute."""
 
 
 class NodeMemory(t.NamedTuple):
