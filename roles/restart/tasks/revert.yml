@@ -51,7 +51,7 @@
     lock_changes: "{{ restart_changes.reverted }}"
   when: restart_changes.reverted | length > 0
 
-- name: Remove the uploads of members that were not reached
+- name: Clean up the execution client's upload on members that were not upgraded
   ansible.builtin.include_tasks:
     file: remove_upload.yml
   when: restart_client_upgrade is defined
