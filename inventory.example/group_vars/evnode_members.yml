@@ -1,14 +1,29 @@
 ---
-# The most common settings; those in comments have their defaults. Usually only evnode_service needs a change: the rest is
-# read from the running sequencer. docs/reference/settings.md lists all settings.
-evnode_service: ev-node # the sequencer's systemd unit, without .service; joiners get a unit with the same name
-evnode_client_proxy: true # let clients reach the leader at the existing port of any member; installs HAProxy
-evnode_proxy_local_filters: true # EVM: filters and WebSockets survive a leader change; a load balancer must be sticky
-evnode_self_repair: true # restart a node that runs out of memory, and repair DA faults and a block that reth has abandoned
-# evnode_monitoring_dir: "" # write the Prometheus scrape job and alert rules for this chain to this directory
-# evnode_address: "{{ ansible_host | default(inventory_hostname) }}" # the member's private IP address
-# evnode_extra_peers: [] # multiaddrs of the chain's existing full nodes
-# evnode_config_overrides: {} # evnode.yaml keys, dotted: {"node.block_time": "2s", "raft.trailing_logs": 40000}
-# evnode_seed: follow # initial sync: follow, copy (stops the sequencer for some seconds) or auto (the faster one)
-#   A pruned sequencer needs copy, which is then the default.
-# evnode_execution_service: "" # the execution client's unit; set it to copy its data, restart it after a change, and let self-repair unwind it
+# Everything else is read from the running sequencer. docs/reference/settings.md lists all settings.
+
+# 1. Yours to set.
+# The sequencer's systemd unit, without .service. If the sequencer runs in Docker, adopt creates a unit with this name.
+evnode_service: ev-node
+# EVM chains: uncomment this, with the unit of reth. adopt names it after the sequencer's unit, with "-client" added.
+# Self-repair and the copy of reth's data need it.
+# evnode_execution_service: ev-node-client
+# A rebuild copies data from a member over this TCP port and the next. Open both between the members.
+evnode_copy_port: 5100
+
+# 2. Recommended for every chain.
+# Install HAProxy, so that each member forwards requests to the leader.
+evnode_client_proxy: true
+# EVM chains: keep filters and WebSockets across a leader change. A load balancer must then be sticky.
+evnode_proxy_local_filters: true
+# Let a member restart its own node if that is short of memory, has a DA fault, or is stuck at an abandoned block.
+evnode_self_repair: true
+
+# 3. Uncomment what applies to you. The values are examples.
+# reth listens on loopback only, as after adopt: the ports that the proxy serves to nginx.
+# evnode_proxy_ports: [8547]
+# The sequencer's DA address does not work from the other members.
+# evnode_config_overrides: {da.address: "http://da.example.com:26658"}
+# Write the Prometheus scrape job and alert rules to this directory on the controller.
+# evnode_monitoring_dir: prometheus
+# Copy the chain's data to the new members, instead of syncing it. That is faster, but stops the sequencer briefly.
+# evnode_seed: copy

@@ -16,7 +16,7 @@ from typing import Any
 import yaml
 
 CHECKOUT = Path(__file__).parents[3]
-ASSIGNMENT = re.compile(r"^(?:# )?((evnode_\w+): .*)$", re.MULTILINE)
+ASSIGNMENT = re.compile(r"^(?:# )?(evnode_\w+: .*)$", re.MULTILINE)
 
 
 def read(path: Path) -> Any:
@@ -29,13 +29,15 @@ SETTINGS: dict[str, Any] = read(CHECKOUT / "roles" / "discovery" / "meta" / "arg
 DEFAULTS: dict[str, Any] = read(CHECKOUT / "roles" / "evnode" / "defaults" / "main.yml")
 
 
-def test_example_inventory_shows_a_few_settings_with_their_defaults() -> None:
-    texts = ["roles/evnode/defaults/main.yml", "inventory.example/group_vars/evnode_members.yml"]
-    defaults, example = (ASSIGNMENT.findall((CHECKOUT / text).read_text(encoding="utf-8")) for text in texts)
-    assert 1 < len(example) <= 10
+def test_example_inventory_shows_a_few_settings_and_needs_no_execution_client() -> None:
+    example = CHECKOUT / "inventory.example" / "group_vars" / "evnode_members.yml"
+    shown = yaml.safe_load("\n".join(ASSIGNMENT.findall(example.read_text(encoding="utf-8"))))
+    assert 1 < len(shown) <= 10
+    assert {name: type(value) for name, value in shown.items()} == {name: type(DEFAULTS[name]) for name in shown}
     # Off by default, so that an upgrade of the collection reroutes no client and restarts no node.
-    assert {name for _line, name in set(example) - set(defaults)} == {
+    assert {name for name, value in read(example).items() if value != DEFAULTS[name]} == {
         "evnode_client_proxy",
+        "evnode_copy_port",
         "evnode_proxy_local_filters",
         "evnode_self_repair",
     }
