@@ -208,11 +208,21 @@ releases:
         the lock.
       - secret_files - Add ``root_paths``, which limits the files that are read or
         changed as root.
-      release_summary: Clients can keep their address and their transactions through
-        a migration, a restart or a rollback. The cluster survives a power loss of
-        all members and a wrong setting, and can be backed up and restored. After
-        you install this version, run ``migrate`` to update the members. ``docs/operate/upgrade-collection.md``
-        has all steps. This list starts at the first release that was named 1.0.0.
+      release_summary: 'Clients can keep their address and their transactions through
+        a migration, a restart or a rollback. The cluster survives a power loss
+
+        of all members and a wrong setting, and can be backed up and restored. The
+        changes below are those since the first release that was named 1.0.0.
+
+
+        To upgrade:
+
+
+        1. Install this version.
+
+        2. Run ``migrate`` to update the members.
+
+        3. Do the steps for your release in ``docs/operate/upgrade-collection.md``.'
       removed_features:
       - The internal module ``combined`` is removed. Every module now runs under its
         own name.
@@ -432,11 +442,22 @@ releases:
       - '``status`` recognizes a former leader whose reth has a block that the cluster
         has replaced. ``restart``, ``lead``, ``drill`` and self-repair remove that
         block with ``reth stage unwind``, so the member needs no rebuild.'
-      release_summary: This release is for chains with 100 to 500 ms blocks, steady
-        traffic, pruning, nginx or reth. **Upgrade soon:** with 1.1.0, a member can
-        fork the chain after a Raft snapshot, and transactions from a program on a
-        member can be lost. After you install this version, run ``migrate`` and then
-        ``restart``. ``docs/operate/upgrade-collection.md`` has all steps.
+      release_summary: 'This release is for chains with 100 to 500 ms blocks, steady
+        traffic, pruning, nginx or reth.
+
+
+        **Upgrade soon:** with 1.1.0, a member can fork the chain after a Raft snapshot,
+        and transactions from a program on a member can be lost.
+
+
+        1. Install this version.
+
+        2. Run ``migrate``.
+
+        3. Run ``restart``.
+
+
+        ``docs/operate/upgrade-collection.md`` has all steps.'
       security_fixes:
       - Quoted log lines could contain a key from the DA address, or a value from
         the unit's ``EnvironmentFile=``. Every message now masks the unit's variables
@@ -603,14 +624,26 @@ releases:
         from the user agent ``evnode-probe``.'
       - node_status_info - the option ``reach`` tests the other members' ports, and
         the member's own proxy and application.
-      release_summary: This release is for members that are only half broken, and
-        for upgrades to an unknown binary. It also adds an uninstall. **Upgrade soon,
-        for three security fixes:** with 1.2.0, every local account can control the
-        client proxy, an execution client's account can become root during a repair,
-        and the Raft ports are open until a migration ends. After you install this
-        version, run ``migrate`` and then ``preflight``. On a chain that was rolled
-        back, run only ``migrate --tags clients``, because ``migrate`` would start
-        a migration. ``docs/operate/upgrade-collection.md`` has all steps.
+      release_summary: 'This release is for members that are only half broken, and
+        for upgrades to an unknown binary. It also adds an uninstall.
+
+
+        **Upgrade soon, for three security fixes:** with 1.2.0, every local account
+        can control the client proxy, an execution
+
+        client''s account can become root during a repair, and the Raft ports are
+        open until a migration ends.
+
+
+        1. Install this version.
+
+        2. On a cluster, run ``migrate`` and then ``preflight``.
+
+        3. On a chain that was rolled back, run only ``migrate --tags clients``, because
+        ``migrate`` would start a migration.
+
+
+        ``docs/operate/upgrade-collection.md`` has all steps.'
       security_fixes:
       - Running ``migrate --tags clients`` replaces the keys that version 1.2.0 has
         created for loopback ports. It reloads each proxy three times, which closes
@@ -820,17 +853,37 @@ releases:
         reth's log filter would skip the block that replaces it.
       - run_lock - add the states ``renewed``, ``begun``, ``finished`` and ``reverted``,
         and the option ``changes``.
-      release_summary: This release is for EVM chains with reth, and for recovering
-        a cluster at night, also from AWX or without its first host. It adds the playbook
-        ``repair``. **Upgrade soon:** with 1.3.0, a rollback can stop an EVM chain,
-        a member that is cut off or new can lose the transactions that it accepts,
-        and the service account can put a Jinja template into a printed command. After
-        you install this version, run ``repair`` and then ``preflight``. ``repair``
-        never starts a migration, so it is safe on a chain that was rolled back. With
-        peered execution clients, first set ``evnode_proxy_local_filters``, and afterwards
-        point nginx at ``127.0.0.1:9311``. In AWX, load ``awx/controller.yml`` again.
-        ``docs/operate/upgrade-collection.md`` has all steps. The entries that begin
-        with "Corrected result" can change what your scripts see.
+      release_summary: 'This release is for EVM chains with reth, and for recovering
+        a cluster at night, also from AWX or without its first host. It adds the
+
+        playbook ``repair``.
+
+
+        **Upgrade soon:** with 1.3.0, a rollback can stop an EVM chain, a member that
+        is cut off or new can lose the
+
+        transactions that it accepts, and the service account can put a Jinja template
+        into a printed command.
+
+
+        1. Install this version.
+
+        2. With peered execution clients, set ``evnode_proxy_local_filters``.
+
+        3. Run ``repair``. This playbook never starts a migration, so it is safe on
+        a chain that was rolled back.
+
+        4. Run ``preflight``.
+
+        5. With peered execution clients, point nginx at ``127.0.0.1:9311``.
+
+        6. In AWX, load ``awx/controller.yml`` again.
+
+        7. Check your scripts against the entries that begin with "Corrected result",
+        which can change what scripts see.
+
+
+        ``docs/operate/upgrade-collection.md`` has all steps.'
       security_fixes:
       - Corrected result - ``halt`` and ``resume`` print and accept a chain ID with
         ``_`` in place of each special character, so that it cannot contain a template.

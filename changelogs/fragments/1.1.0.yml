@@ -1,8 +1,13 @@
 ---
-release_summary: >-
+release_summary: |-
   Clients can keep their address and their transactions through a migration, a restart or a rollback. The cluster survives a power loss
-  of all members and a wrong setting, and can be backed up and restored. After you install this version, run ``migrate`` to update
-  the members. ``docs/operate/upgrade-collection.md`` has all steps. This list starts at the first release that was named 1.0.0.
+  of all members and a wrong setting, and can be backed up and restored. The changes below are those since the first release that was named 1.0.0.
+
+  To upgrade:
+
+  1. Install this version.
+  2. Run ``migrate`` to update the members.
+  3. Do the steps for your release in ``docs/operate/upgrade-collection.md``.
 major_changes:
   - With ``evnode_client_proxy``, clients reach the leader at the existing port of any member, and their requests wait during a leader change.
   - A guard service on each member keeps a new leader from signing a height again, and flushes the block store after every block.

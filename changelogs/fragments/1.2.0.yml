@@ -1,8 +1,14 @@
 ---
-release_summary: >-
-  This release is for chains with 100 to 500 ms blocks, steady traffic, pruning, nginx or reth. **Upgrade soon:** with 1.1.0, a
-  member can fork the chain after a Raft snapshot, and transactions from a program on a member can be lost. After you install this
-  version, run ``migrate`` and then ``restart``. ``docs/operate/upgrade-collection.md`` has all steps.
+release_summary: |-
+  This release is for chains with 100 to 500 ms blocks, steady traffic, pruning, nginx or reth.
+
+  **Upgrade soon:** with 1.1.0, a member can fork the chain after a Raft snapshot, and transactions from a program on a member can be lost.
+
+  1. Install this version.
+  2. Run ``migrate``.
+  3. Run ``restart``.
+
+  ``docs/operate/upgrade-collection.md`` has all steps.
 major_changes:
   - Members and joiners poll their DA node, and resume reading at a recorded position, so that their DA-included height no longer
     freezes under traffic. An existing cluster gets both with ``restart``. ``evnode_da_polling`` turns polling off.

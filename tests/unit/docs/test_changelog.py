@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Every plugin is announced in the release of its version_added, and in no other."""
+"""Every plugin is announced in the release of its version_added, and every upgrade has numbered steps."""
 
 from __future__ import annotations
 
@@ -39,3 +39,8 @@ def test_release_announces_its_new_plugins(kind, pattern, release):
     assert added <= set(names) and len(names) == len(set(names))
     readable = (ROOT / "CHANGELOG.md").read_text(encoding="utf-8").replace("\\", "")
     assert [name for name in names if f"evnode.sequencer_ha.{name} - " not in readable] == []
+
+
+@pytest.mark.parametrize("release", [release for release in RELEASES if release != "1.0.0"])
+def test_release_summary_numbers_its_upgrade_steps(release):
+    assert "\n\n1. " in RELEASES[release]["changes"]["release_summary"]
