@@ -326,7 +326,7 @@ class Machine:
                 files.switch_link(settings.current, "follower")
             self.start_node()
             if settings.away and not settings.trust:
-                # The leader may be a member that is not taking part, and may have published a block that so far is only
+                # The leader may be a member that is not taking part, and may have sent out a block that so far is only
                 # in this Raft log.
                 self._logged_height = newest_block(settings.state_dir, settings.unit)
         except HaError as exc:
