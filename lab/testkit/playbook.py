@@ -219,17 +219,31 @@ class Controller:
         self, name: str, arguments: Sequence[str], *, inventory: Path | None = None, limit: float = TIMEOUT_S
     ) -> PlaybookRun:
         """Start a run, with a log named after `name`. The inventory defaults to the controller's own."""
+        argv = [str(self._binary), self.playbook, "-i", str(inventory or self.inventory), *arguments]
+        return self._spawn(name, argv, self.environment, self._cwd, limit)
+
+    def run_script(self, name: str, script: str) -> Outcome:
+        """Run shell commands in the directory that has `inventory/`, with the output that the manual shows."""
+        environment = {
+            **self.environment,
+            "ANSIBLE_STDOUT_CALLBACK": "evnode.sequencer_ha.stages",
+            "PATH": f"{self._binary.parent}{os.pathsep}{self.environment['PATH']}",
+        }
+        return self._spawn(name, ["bash", "-ec", script], environment, self.directory, TIMEOUT_S).wait()
+
+    def _spawn(
+        self, name: str, argv: Sequence[str], environment: Mapping[str, str], cwd: Path, limit: float
+    ) -> PlaybookRun:
         self._number += 1
         log = self.directory / f"{self._number:02d}-{name}.log"
-        argv = [str(self._binary), self.playbook, "-i", str(inventory or self.inventory), *arguments]
         with log.open("wb") as output:
             process = subprocess.Popen(
                 argv,
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=subprocess.STDOUT,
-                env=self.environment,
-                cwd=self._cwd,
+                env=environment,
+                cwd=cwd,
                 start_new_session=True,
             )
         return PlaybookRun(process, log, limit)
