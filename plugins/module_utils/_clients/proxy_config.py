@@ -28,7 +28,7 @@ from .._system.host_port import bracket_host, join_address
 from .._system.paths import MARK
 from .._system.trusted_path import TrustedPath, join
 from . import proxy_evm
-from .proxy_evm import GATE, IS_WEBSOCKET, LAST_LEADER, WEBSOCKETS
+from .proxy_evm import GATE, IS_WEBSOCKET, LAST_LEADER, MEMBER_BACKEND_IDS, WEBSOCKETS
 from .proxy_servers import (
     HOLD,
     HOLD_S,
@@ -89,7 +89,7 @@ def render_config(unit: str, proxy: Proxy, version: tuple[int, ...], *, has_loca
     if proxy.has_execution_client:
         sections += proxy_evm.render_checks(unit, proxy, has_local_filters=has_local_filters)
     sections += [_render_outage(proxy, port) for port in proxy.ports]
-    sections.append(_render_stats(unit))  # last, because the state file has the numbers of the backends
+    sections.append(_render_stats(unit))
     return "\n".join([MARK, *("\n".join([*lines, ""]) for lines in sections)])
 
 
@@ -230,6 +230,7 @@ def _render_leader(proxy: Proxy) -> list[str]:
     lines = [
         "# No shutdown-sessions: it would also end the held requests that are connecting to a dead leader.",
         f"backend {BACKEND}",
+        f"    id {MEMBER_BACKEND_IDS[BACKEND]}",
         *_DELAY_DETOURS,
         *check_watch_service(proxy, "/leader", "fall 1"),
         *list_servers(proxy),
@@ -329,10 +330,7 @@ def _render_stats(unit: str) -> list[str]:
 def render_server_state(proxy: Proxy) -> str:
     """Return a state file, in the format of ``show servers state``, in which every member is down."""
     backends = [
-        *(
-            (number, name, list(proxy.members.values()))
-            for number, name in enumerate((BACKEND, WEBSOCKETS, LAST_LEADER), 3)
-        ),
+        *((number, name, list(proxy.members.values())) for name, number in MEMBER_BACKEND_IDS.items()),
         *((number, name, [proxy.address]) for name, number in proxy_evm.DOWN_AT_START.items()),
         *((_FIRST_OUTAGE_ID + port, f"{_OUTAGE}-{port}", [proxy.address]) for port in proxy.ports),
     ]

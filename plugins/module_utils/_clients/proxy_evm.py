@@ -30,6 +30,8 @@ IS_WEBSOCKET = "{ req.hdr(upgrade) -i websocket }"
 _USABLE, _CURRENT, _ALIVE = "client-usable", "client-current", "client-alive"
 _COMMITTED, _POLLS = "client-committed", "filter-polls"
 _WATCH_PORTS, _CLIENT_PORTS = "watch-ports", "client-ports"
+MEMBER_BACKEND_IDS = {BACKEND: 3, WEBSOCKETS: 4, LAST_LEADER: 5}
+"""The backends with a server for each member. The state files on hosts have these numbers, so they must not change."""
 DOWN_AT_START = {_USABLE: 900, _CURRENT: 901, GATE: 902, _COMMITTED: 903}
 """The backends whose only server, this member, must not count as up before its first check; with their numbers."""
 _LAST_LEADER_S = 30
@@ -151,6 +153,7 @@ def render_websockets(proxy: Proxy) -> list[str]:
     return [
         "# An execution client outlives its node's leadership. The delay bridges a restart of the watch service.",
         f"backend {WEBSOCKETS}",
+        f"    id {MEMBER_BACKEND_IDS[WEBSOCKETS]}",
         *check_watch_service(
             proxy, client_proxy.LAST_LEADER_ROUTE, f"{_BRIDGE_RESTART} on-marked-down shutdown-sessions"
         ),
@@ -166,6 +169,7 @@ def render_last_leader(proxy: Proxy) -> list[str]:
         "# Held requests are released out of order, and a pool drops transactions that are far ahead of their nonce.",
         "# So between two leaders they go to the last one, which passes them on. Other clients could be behind.",
         f"backend {LAST_LEADER}",
+        f"    id {MEMBER_BACKEND_IDS[LAST_LEADER]}",
         *check_watch_service(proxy, client_proxy.LAST_LEADER_ROUTE, options),
         "    # A retry ignores use-server, so an earlier leader must stop being usable.",
         f"    http-check send hdr {client_proxy.SUPERSEDED_HEADER} %[srv_name,strcmp({_NEWEST_ADDRESS}),bool]",

@@ -46,6 +46,15 @@ def test_the_rendered_files_are_the_recorded_ones(kind: str) -> None:
         assert text == (RENDERED / name).read_text(encoding="utf-8"), f"if the change is intended, see {__file__}"
 
 
+@pytest.mark.parametrize("kind", PROXIES)
+def test_a_backend_in_the_state_file_declares_the_same_id(kind: str) -> None:
+    """Without ``id``, HAProxy numbers a backend by its position."""
+    declared = dict(re.findall(r"^backend (\S+)\n(?:    id (\d+)\n)?", render(kind), re.MULTILINE))
+    rows = re.findall(r"^(\d+) (\S+) ", proxy_config.render_server_state(PROXIES[kind]), re.MULTILINE)
+    expected = {name: number for number, name in rows if name in declared}
+    assert "leader" in expected and {name: declared[name] for name in expected} == expected
+
+
 def test_the_design_page_describes_every_backend() -> None:
     section = DESIGN_PAGE.read_text(encoding="utf-8").partition("\n## Backends\n")[2].partition("\n## ")[0]
     described = re.findall(r"^\| `([a-z-]+?)(?:-PORT|-N)?` \|", section, re.MULTILINE)
