@@ -99,7 +99,7 @@ def _list_backends(proxy: Proxy) -> dict[str, str]:
     if proxy.has_execution_client:
         backends[WEBSOCKETS] = IS_WEBSOCKET
     if proxy.is_peered:
-        backends[LAST_LEADER] = f"!has_leader {proxy_evm.define_last_leader(proxy)[1]}"
+        backends[LAST_LEADER] = f"!has_leader {proxy_evm.can_use_last_leader(proxy)}"
     return {**backends, BACKEND: "TRUE"}
 
 
@@ -156,6 +156,14 @@ def _bind(proxy: Proxy, *, is_relay: bool) -> list[str]:
     ]
 
 
+def _define_leader_acls(proxy: Proxy) -> list[str]:
+    """Return the ACLs that both the health page and the routes use. HAProxy needs them before their first use."""
+    lines = define_has_leader("has_leader", proxy)
+    if proxy.is_peered:
+        lines += proxy_evm.define_last_leader(proxy)
+    return lines
+
+
 def _render_routes(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
     routes, backends = proxy_evm.route_to_own_client(proxy) if has_local_filters else [], _list_backends(proxy)
     if proxy.loopback_ports:
@@ -171,11 +179,10 @@ def _render_health(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
             f" if {{ path {HEALTH_PATH} }} {condition}"
         )
 
-    lines, ready = define_has_leader("has_leader", proxy), ["has_leader"]
+    ready = ["has_leader"]
     if proxy.is_peered:
-        definitions, condition = proxy_evm.define_last_leader(proxy)
-        lines += definitions
-        ready.append(condition)
+        ready.append(proxy_evm.can_use_last_leader(proxy))
+    lines = []
     for condition in ready:
         for port in proxy.ports:
             outage = is_up(f"{_OUTAGE}-{port}", proxy.address)
@@ -216,6 +223,7 @@ def _render_clients(proxy: Proxy, *, has_local_filters: bool) -> list[str]:
         *_MARK_OWN_RESPONSES,
         *websocket_port,
         *proxy_evm.remember_leader(proxy),
+        *_define_leader_acls(proxy),
         *_render_health(proxy, has_local_filters=has_local_filters),
         "    # Two proxies that disagree about the leader would pass a request back and forth.",
         f"    http-request deny deny_status 503 if {{ req.hdr_cnt({_HOP_HEADER}) ge {_MAX_HOPS} }}",

@@ -54,11 +54,15 @@ def _last_leader_state(number: int) -> str:
     return f"{LAST_LEADER}-state-{number}"
 
 
-def define_last_leader(proxy: Proxy) -> tuple[list[str], str]:
-    """Return the ACL lines, and the condition, for a last leader that can take requests and pass them on."""
+def define_last_leader(proxy: Proxy) -> list[str]:
+    """Return the ACLs that ``can_use_last_leader`` refers to."""
     lines = [f"    acl has_last_leader {is_usable(_last_leader_state(each))}" for each in range(len(proxy.members))]
-    lines.append(f"    acl is_newest_unusable var({_NEWEST}),nbsrv eq 0")
-    return lines, f"has_last_leader !is_newest_unusable {{ {_has_quorum(_WATCH_PORTS, proxy)} }}"
+    return [*lines, f"    acl is_newest_unusable var({_NEWEST}),nbsrv eq 0"]
+
+
+def can_use_last_leader(proxy: Proxy) -> str:
+    """Return the condition under which the last leader can take requests and pass them on."""
+    return f"has_last_leader !is_newest_unusable {{ {_has_quorum(_WATCH_PORTS, proxy)} }}"
 
 
 def remember_leader(proxy: Proxy) -> list[str]:
