@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import configparser
 import contextlib
 import json
 import os
@@ -247,6 +248,16 @@ def member_address(lab: Settings, host: Host) -> str:
     return host.address6 if lab.layout.ipv6 and network.has_ipv6() else host.address
 
 
+def _read_ssh_args_without_compression() -> str:
+    """Return `ssh_args` of ansible.cfg without `-C`, which only costs CPU time on a local link.
+
+    A further option cannot turn it off: `-C` wins over `-o Compression=no` in either order.
+    """
+    config = configparser.ConfigParser(interpolation=None)
+    config.read(settings.CHECKOUT / "ansible.cfg", encoding="utf-8")
+    return " ".join(word for word in config["ssh_connection"]["ssh_args"].split() if word != "-C")
+
+
 def inventory(lab: Settings, only: Sequence[Host] | None = None) -> dict[str, Any]:
     """Return the inventory of this lab, or of `only` some hosts, as an operator would write it, plus login details."""
     first, *others = only or lab.hosts
@@ -268,6 +279,7 @@ def inventory(lab: Settings, only: Sequence[Host] | None = None) -> dict[str, An
         "vars": {
             "ansible_user": LOGIN_USER,
             "ansible_ssh_private_key_file": str(lab.ssh_key),
+            "ansible_ssh_args": _read_ssh_args_without_compression(),
             "ansible_ssh_common_args": " ".join(options),
             "ansible_control_path_dir": str(lab.run_dir / "cp"),
             "evnode_service": lab.layout.unit,
