@@ -24,4 +24,3 @@ bugfixes:
   - A member's Raft port was open for up to 30 s after a rebuild.
   - A failure on one host did not end the stage on the others in the installation of execution clients, in ``resume`` and in ``backup``.
   - With HAProxy 2.2, a refused WebSocket upgrade at port 9311 sent later calls on that connection to the WebSocket port. Run ``repair``.
-  - The module ``member`` ignored a misspelled option in states that have moved to other modules.

@@ -5,7 +5,6 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Mapping
 
 from ..module_utils._member.member import addresses_of
 from ..module_utils._node.flags import mask_environment
@@ -18,48 +17,13 @@ from ..plugin_utils._config import sources
 from ..plugin_utils._config.file_set import Options, build_file_set, pack_request
 from ..plugin_utils._config.original import has_own_unit
 from ..plugin_utils._run.run import Run
-from . import member_binary, member_files, member_firewall
 
 _NEED_MATERIAL = ("prepared", "installed", "inspected", "sealed", "data_moved")
 _INSTALL_SERVICES = ("installed", "inspected", "services_installed")
-# Earlier releases had these states here, and accepted every option with each. Their modules take only these options.
-_MOVED = (
-    (
-        member_binary.ActionModule,
-        ("binaries_recorded", "binary_tested", "binary_compared", "guard_checked", "upgrade_completed"),
-        (
-            "program", "program_sha256", "application_flags", "allow_unguarded", "has_run", "timeout", "client",
-            "client_sha256",
-        ),
-    ),
-    (member_files.ActionModule, ("configured", "config_checked"), ("files",)),
-    (
-        member_firewall.ActionModule,
-        ("firewall_read", "firewall_probing", "firewall_installed", "firewall_extended", "firewall_removed"),
-        ("addresses",),
-    ),
-)  # fmt: skip
-_EARLIER_OPTIONS = frozenset(
-    {
-        "addresses", "allow_unguarded", "application_flags", "client", "environment", "fault", "files", "has_run",
-        "intake_ports", "keep_running_guard", "keep_staged", "leader_too", "members_down", "only_installed", "program",
-        "program_sha256", "restart_reason", "role", "run_key", "self_repair", "successor", "timeout", "watch_port",
-        "client_sha256",
-    }
-)  # fmt: skip
 
 
 class ActionModule(MemberAction):
     MODULE = "member"
-
-    def route(self) -> tuple[type[MemberAction], Mapping[str, t.Any]]:
-        arguments = self._task.args
-        for action, states, options in _MOVED:
-            if arguments.get("state") in states:
-                # An unknown name is passed on, so that the module refuses it.
-                ignored = _EARLIER_OPTIONS - set(options)
-                return action, {name: value for name, value in arguments.items() if name not in ignored}
-        return super().route()
 
     @staticmethod
     def secret_options(run: Run, state: str) -> dict[str, t.Any]:

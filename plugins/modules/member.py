@@ -15,8 +15,6 @@ description:
   - This module is internal to the collection. Each O(state) is one step, and repeating a completed step changes
     nothing.
   - In directories that are writable by the service account, the module operates with the permissions of that account.
-  - The states of M(evnode.sequencer_ha.member_binary), M(evnode.sequencer_ha.member_files) and
-    M(evnode.sequencer_ha.member_firewall) are accepted too, and run in those modules.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.profile

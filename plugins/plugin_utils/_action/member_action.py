@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Mapping
 
 from ansible.plugins.action import ActionBase
 
@@ -27,22 +26,16 @@ class MemberAction(ActionBase):
         """Return the options with secrets. Everything that prints a task's arguments would print them."""
         return {}
 
-    def route(self) -> tuple[type[MemberAction], Mapping[str, t.Any]]:
-        """Return the action that handles this task, and the arguments for it."""
-        return type(self), self._task.args
-
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        action, arguments = self.route()
+        arguments = self._task.args
         run, state = Run(task_vars), arguments.get("state", "")
         options = member_options(run)
-        if state in action.NO_LOG_STATES:
+        if state in self.NO_LOG_STATES:
             require_no_log(self)
         with secrets_hidden(run):
-            options.update(action.secret_options(run, state))
-        result.update(
-            execute(self, module_name=action.MODULE, module_args={**options, **arguments}, task_vars=task_vars)
-        )
+            options.update(self.secret_options(run, state))
+        result.update(execute(self, module_name=self.MODULE, module_args={**options, **arguments}, task_vars=task_vars))
         if result.get("failed") and result.get("msg"):
             result["msg"] = run.settings.hide(result["msg"])  # it may quote the node
         return result

@@ -16,7 +16,6 @@ from unittest.mock import MagicMock
 import pytest
 from ansible.errors import AnsibleActionFail, AnsibleConnectionFailure
 
-from ansible_collections.evnode.sequencer_ha.plugins.action import member as member_action
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_config, sequencer_info
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
@@ -253,9 +252,3 @@ def test_connection_error_is_reported_without_the_arguments():
     with pytest.raises(AnsibleConnectionFailure, match="Connection timed out"):
         _remote.call(action, "sequencer_info", {"passphrase": "secret"}, {})
     assert asked == [("true", False)]
-
-
-def test_a_moved_state_does_not_drop_a_misspelled_option():
-    given = {"state": "binary_tested", "programm": "/opt/new", "successor": "node-2"}
-    _target, arguments = make(member_action.ActionModule, given, lambda *_arguments: {}).route()
-    assert arguments == {"state": "binary_tested", "programm": "/opt/new"}
