@@ -239,7 +239,7 @@ def mode_of(settings):
 def free_port():
     """Return a free port outside the ephemeral range, because the handover kills whatever holds a node's port."""
     while True:
-        port = random.randrange(20000, 30000)
+        port = random.randrange(12000, 20000)  # the conformance suite runs meanwhile, and uses 20000 to 32000
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
