@@ -206,6 +206,10 @@ unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## run the
 
 # Tests that depend on ansible-core run with the oldest and the newest version. The scenarios use the one in between.
 ANSIBLE_TESTS := $(addprefix tests/unit/,plugins/action plugins/modules plugins/plugin_utils roles)
+TESTS_oldest := $(ANSIBLE_TESTS)
+# Only these packages of plugin_utils import Ansible. The others are tested once, on the oldest controller Python.
+TESTS_next := $(addprefix tests/unit/,plugins/action plugins/modules \
+    $(addprefix plugins/plugin_utils/,action findings output run) roles)
 
 .PHONY: unit-controller
 unit-controller:
@@ -237,7 +241,7 @@ unit-oldest unit-next: unit-%:
 	python=.venv-$*/bin/python
 	if [ -x "$$python" ]; then
 	    echo "--- $$($$python --version), ansible-core $$($$python -c 'import ansible.release as r; print(r.__version__)')"
-	    $$python $(PYTEST) $(filter-out $(LEFT_OUT_$*),$(ANSIBLE_TESTS))
+	    $$python $(PYTEST) $(filter-out $(LEFT_OUT_$*),$(TESTS_$*))
 	fi
 
 .PHONY: unit-target

@@ -36,6 +36,16 @@ def test_the_manual_lists_every_package(tree: str) -> None:
     assert not list(code.glob("*.py"))
 
 
+def test_the_newest_ansible_core_tests_every_package_that_imports_it() -> None:
+    importing = {
+        path.parent.name.removeprefix("_")
+        for path in (ROOT / "plugins" / "plugin_utils").glob("*/*.py")
+        if re.search(r"^ *(from|import) (ansible|jinja2)\b", path.read_text(encoding="utf-8"), re.MULTILINE)
+    }
+    (listed,) = re.findall(r"addprefix plugins/plugin_utils/,([\w ]+)", (ROOT / "Makefile").read_text(encoding="utf-8"))
+    assert set(listed.split()) == importing
+
+
 @pytest.mark.parametrize(("tree", "package"), [(tree, package) for tree in FROM_TOP for package in FROM_TOP[tree]])
 def test_a_package_imports_only_from_those_below_it(tree: str, package: str) -> None:
     below = set(FROM_TOP[tree][FROM_TOP[tree].index(package) + 1 :])
