@@ -20,11 +20,14 @@ class Result(NamedTuple):
     remark: str = ""
     cause: Sequence[str] = ()
     """The lines that explain a failure, with the most important one first."""
+    retries: Sequence[str] = ()
 
 
 def format_summary(results: Sequence[Result]) -> str:
     width = max(len(result.name) for result in results)
-    lines = [f"{each.name:<{width}}  {each.outcome:<7} {each.seconds:5.0f} s  {each.remark}" for each in results]
+    # First, because any number of them must not push a failure out of the end of a log.
+    lines = [f"RETRIED {result.name}: {retry}" for result in results for retry in result.retries]
+    lines += [f"{each.name:<{width}}  {each.outcome:<7} {each.seconds:5.0f} s  {each.remark}" for each in results]
     failed = [result for result in results if result.outcome == "FAILED"]
     for result in failed:
         lines += [f"FAILED {result.name}: {line}" for line in result.cause[: _MAX_CAUSE_LINES // len(failed)]]

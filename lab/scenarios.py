@@ -29,6 +29,7 @@ from lab import claims, execution, fleet
 from lab.errors import LabError
 from lab.network import parallel_labs
 from lab.results import Result, exit_code, format_summary
+from lab.retries import find_retries
 from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
@@ -142,7 +143,8 @@ def _run(name: str, lab: Settings) -> Result:
         claims.add_worker(lab, process.pid)
     output = log.read_text(encoding="utf-8", errors="replace")
     print(f"\n--- {name}\n{output}", flush=True)
-    return judge(name, process.returncode, output, report)._replace(seconds=time.monotonic() - begin)
+    result = judge(name, process.returncode, output, report)
+    return result._replace(seconds=time.monotonic() - begin, retries=find_retries(output))
 
 
 def _run_all(names: Sequence[str], labs: Sequence[Settings], pass_files: dict[str, Path]) -> list[Result]:

@@ -19,6 +19,7 @@ from collections.abc import Sequence
 from lab import fleet, network
 from lab.errors import LabError
 from lab.results import Result, exit_code, format_summary
+from lab.retries import find_retries
 from lab.settings import from_environment
 
 _PYTEST_COUNTS = re.compile(r"^[= ]*(\d+ (?:passed|failed|skipped).*) in [\d.]+s")
@@ -53,14 +54,15 @@ def run_target(target: str) -> Result:
             print(line, end="", flush=True)
             lines.append(line.rstrip())
     seconds = time.monotonic() - begin
+    retries = find_retries("\n".join(lines))
     if process.returncode == 0:
-        return Result(target, "passed", seconds, _count_tests(lines))
+        return Result(target, "passed", seconds, _count_tests(lines), retries=retries)
     cause = [match[1] for match in map(_CAUSE.match, lines) if match]
     if not cause:
         # A linter's findings stand right before the first error of make.
         end = next((number for number, line in enumerate(lines, 1) if ": *** " in line), len(lines))
         cause = lines[:end][-10:]
-    return Result(target, "FAILED", seconds, _count_tests(lines), cause)
+    return Result(target, "FAILED", seconds, _count_tests(lines), cause, retries)
 
 
 def main(argv: Sequence[str] | None = None) -> int:

@@ -17,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.assumpti
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.host_facts import BinaryReport
+from lab.retries import count_attempts
 from lab.testkit.imitations import Release, imitate, is_standin
 
 from .node import Bench
@@ -32,7 +33,7 @@ def examine(binary: Path, **profile: object) -> BinaryReport:
 
 def examine_until(failures: set[str], binary: Path, **profile: object) -> BinaryReport:
     """Repeat the test if a busy machine has left it incomplete, or has delayed an early block."""
-    for _attempt in range(4):
+    for _attempt in count_attempts(f"the binary test of {binary.name}", 4):
         report = examine(binary, **profile)
         if not report["untested"] and failures <= set(report["failed"]):
             break

@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import pytest
 
+from lab.retries import count_attempts
+
 from .cluster import (
     BOOTSTRAPPED,
     EXISTING_STATE,
@@ -145,7 +147,7 @@ def test_vote_request_before_bootstrap_breaks_a_member(bench: Bench) -> None:
     node = members[0]
     lost = "error while starting leader election: bootstrap cluster: bootstrap only works on new clusters"
     # If this process does not get the CPU in time, the node wins the race.
-    for _attempt in range(10):
+    for _attempt in count_attempts("the bootstrap race", 10):
         node.start()
         ask_for_vote(node, members[1])
         node.wait("it has won or lost the race", lambda: node.log_has(BOOTSTRAPPED) or not node.alive, running=False)

@@ -17,6 +17,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_pro
     retrigger_election,
     trigger_election,
 )
+from lab.retries import count_attempts
 
 from .cluster import (
     BOOTSTRAPPED,
@@ -72,7 +73,7 @@ def test_election_request_before_bootstrap_breaks_a_member(bench: Bench) -> None
     """This is why ``trigger_election`` checks the membership first."""
     member = three_patient_members(bench)[0]
     # If this process does not get the CPU in time, the node wins the race.
-    for _attempt in range(10):
+    for _attempt in count_attempts("the bootstrap race", 10):
         member.start()
         send_early(member, encode_message(TIMEOUT_NOW, {}))
         member.wait("it is a member, or lost", lambda: member.log_has(BOOTSTRAPPED) or not member.alive, running=False)

@@ -21,6 +21,7 @@ import yaml
 from lab import chain, fleet, machine
 from lab.bench import export_tree
 from lab.image import Spec
+from lab.retries import count_attempts
 from lab.settings import CHECKOUT, Host, Settings
 from lab.testkit import archive, halt, history, power, raft_access, recovery
 from lab.testkit.clients import Client
@@ -113,10 +114,10 @@ def check_approval(cluster: Cluster) -> None:
 
 
 def migrate(cluster: Cluster) -> None:
-    for name in ("migrate", "migrate-again", "migrate-once-more"):
+    for attempt in count_attempts(f"the migration with {cluster.release}", 3):
         # The read-only stages are skipped, because they take minutes on a busy machine. There, the old code may also
         # report a member as lagging, and ask for another run.
-        outcome = cluster.old.run(name, "--skip-tags", "preflight,plan,verify")
+        outcome = cluster.old.run(f"migrate-{attempt}", "--skip-tags", "preflight,plan,verify")
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()

@@ -14,6 +14,7 @@ import pytest
 import requests
 
 from lab import execution, fleet, machine, network
+from lab.retries import count_attempts
 from lab.soak.faults import FAULTS, Target
 from lab.testkit import abandoned_block, evm, halt, history, power, recovery
 from lab.testkit.clients import Client
@@ -61,7 +62,7 @@ def traffic(request, cluster, note):
 
 
 def abandon_block_on(cluster, controller, hosts):
-    for _attempt in range(5):
+    for _attempt in count_attempts("abandoning a block", 5):
         if power.wait_for_leader(cluster) not in hosts:
             controller.run_tags("lead", "-e", f"evnode_leader={hosts[0].name}")
         leader = power.wait_for_leader(cluster)
@@ -90,7 +91,7 @@ def call_as_client(host, method, *params):
     body = {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}
     with requests.Session() as session:
         session.trust_env = False
-        for _attempt in range(5):
+        for _attempt in count_attempts(f"{method} at {host.name}", 5):
             response = session.post(f"http://{host.address}:{execution.ETH_PORT}", json=body, timeout=40)
             if response.status_code != 503:
                 break

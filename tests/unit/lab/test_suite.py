@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import sys
+
 import pytest
 
 from lab import suite
@@ -15,6 +17,7 @@ MAKEFILE = """
 .SILENT:
 unit:; echo '3 passed, 1 skipped in 0.1s'; echo '== 4 passed in 61.0s (0:01:01) =='; seq 100
 migration:; echo 'FAILED migrate: no quorum'; seq 100; false
+flaky:; $(PYTHON) -m pytest -q --disable-plugin-autoload test_flaky.py
 lint:; seq 100; echo 'a.py:1: too long'; false
 """
 
@@ -41,6 +44,17 @@ def test_without_root_the_lab_is_skipped_which_fails_only_in_ci(run, monkeypatch
     code, tail = run("--if-lab", "migration", "unit")
     assert code == expected and "as root" in tail and "7 passed, 1 skipped" in tail
     assert tail.endswith("WITHOUT migration.") is not bool(ci)
+
+
+@pytest.mark.parametrize("needed", [1, 3])
+def test_the_summary_lists_every_retry_of_a_test_that_passed(run, tmp_path, monkeypatch, needed):
+    source = f"def test_it(): assert {needed} in count_attempts('the step', 4)"
+    (tmp_path / "test_flaky.py").write_text(f"from lab.retries import count_attempts\n{source}\n")
+    monkeypatch.setenv("PYTHON", sys.executable)
+    monkeypatch.setenv("PYTHONPATH", str(CHECKOUT))
+    code, tail = run("flaky")
+    expected = [f"RETRIED flaky: test_flaky.py:2: the step: attempt {number} of 4" for number in range(2, needed + 1)]
+    assert code == 0 and [line for line in tail.splitlines() if line.startswith("RETRIED")] == expected
 
 
 def test_every_slow_test_exists():
