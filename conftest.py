@@ -1,13 +1,16 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Rules for every test suite: the timeouts of long tests, and no unexpected skip in CI."""
+"""Rules for every test suite: the timeouts of long tests, no unexpected skip in CI, and a log of failures."""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import sys
+import time
 from collections.abc import Generator
+from pathlib import Path
 
 import pytest
 
@@ -16,6 +19,7 @@ EXTENDED_TIMEOUT_S = 7200
 # A skip that no installation can avoid: the test is meant for another node, release or kernel.
 EXPECTED_SKIP = "not applicable: "
 RECURSION_LIMIT = sys.getrecursionlimit()
+FAILURE_LOG = Path(__file__).parent / "build" / "failures.log"
 
 
 def pytest_runtest_setup() -> None:
@@ -42,6 +46,19 @@ def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest
     report = yield
     _fail_unexpected_skip(report)
     return report
+
+
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    """Append a failure to FAILURE_LOG, because a rare one may not happen again."""
+    if not report.failed:
+        return
+    parts = [f"=== {time.strftime('%Y-%m-%d %H:%M:%S')} {report.nodeid}", report.longreprtext]
+    parts += [f"--- {title}\n{text}" for title, text in report.sections]
+    # An earlier run as root may own the file.
+    with contextlib.suppress(OSError):
+        FAILURE_LOG.parent.mkdir(exist_ok=True)
+        with FAILURE_LOG.open("a", encoding="utf-8", errors="replace") as log:
+            log.write("\n".join([*parts, ""]))
 
 
 def _fail_unexpected_skip(report: pytest.TestReport | pytest.CollectReport) -> None:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""In CI, an unexpected skip fails. Every test has a timeout."""
+"""In CI, an unexpected skip fails. Every test has a timeout. Failures are kept."""
 
 from __future__ import annotations
 
@@ -48,6 +48,14 @@ def test_a_timer_runs_during_every_test(tmp_path, directory, above_s):
         tmp_path, directory, [f"def test_it(): assert signal.getitimer(signal.ITIMER_REAL)[0] > {above_s}"]
     )
     assert done.returncode == 0, done.stdout
+
+
+def test_a_failure_is_kept_with_its_output_after_later_runs(tmp_path):
+    run_suite(tmp_path, "first", ["def test_rare(): os.system('echo server is DOWN >&2'); assert 503 == 202"])
+    run_suite(tmp_path, "second", ["def test_good(): pass\ndef test_other(): assert False"])
+    log = (tmp_path / "build" / "failures.log").read_text()
+    assert "test_rare" in log and "assert 503 == 202" in log and "stderr call\nserver is DOWN" in log
+    assert "::test_other" in log and "::test_good" not in log
 
 
 def test_an_import_does_not_raise_the_recursion_limit_of_the_tests(tmp_path):
