@@ -13,7 +13,6 @@ An extended run skips the scenarios that have passed with the same code, so it r
 from __future__ import annotations
 
 import concurrent.futures
-import hashlib
 import os
 import queue
 import shlex
@@ -25,11 +24,12 @@ from collections.abc import Sequence
 from pathlib import Path
 from xml.etree import ElementTree
 
-from lab import claims, execution, fleet
+from lab import claims, execution, fleet, pass_records
 from lab.errors import LabError
 from lab.network import parallel_labs
 from lab.results import Result, exit_code, format_summary
 from lab.retries import find_retries
+from lab.scenario_inputs import build_input_filter
 from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
@@ -39,11 +39,6 @@ _GETH_LOCK = threading.Lock()
 _GETH_TIMEOUT_S = 3600
 # What CI runs. The others have to be named, or need --extended.
 REGULAR = ("evm", "gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
-# The variables that change what a scenario tests.
-_VARIABLES = (
-    "EVNODE_BINARY", "RETH_BINARY", "RETH_FLAGS", "DA_COMMAND", "DA_ADDRESS", "LAB_DEBIAN", "LAB_EXECUTION",
-    "PYTEST_ADDOPTS",
-)  # fmt: skip
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
     "advice", "toolbox", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy",
@@ -62,31 +57,6 @@ def select(known: Sequence[str], argv: Sequence[str]) -> list[str]:
     """The scenarios to run: the named ones, all with `--extended`, or else the regular ones."""
     named = [name for name in known if name in argv]
     return named or [name for name in known if "--extended" in argv or name in REGULAR]
-
-
-def _is_input(path: str, scenario: str) -> bool:
-    """Return whether a file of the checkout can change the result of a scenario."""
-    if path.startswith("molecule/") and path.count("/") > 1:
-        return path.startswith(f"molecule/{scenario}/") or path.endswith(("default/create.yml", "default/destroy.yml"))
-    if path.startswith("tests/"):
-        return scenario == "released" and path.startswith("tests/unit/released/")
-    return not path.endswith(".md") and not path.startswith(("docs/", "changelogs/"))
-
-
-def _list_pass_files(names: Sequence[str]) -> dict[str, Path]:
-    """Return for each scenario the file that exists once it has passed with today's code and variables."""
-    variables = [os.environ.get(name) for name in _VARIABLES]
-    listed = run(["git", "-C", str(CHECKOUT), "ls-files", "-z", "--cached", "--others", "--exclude-standard"])
-    hashes = [
-        (path, hashlib.sha256((CHECKOUT / path).read_bytes()).digest())
-        for path in sorted({*listed.stdout.split("\0"), os.environ.get("EVNODE_BINARY", "")})
-        if (CHECKOUT / path).is_file()
-    ]
-    files = {}
-    for name in names:
-        inputs = repr([variables, [(path, digest) for path, digest in hashes if _is_input(path, name)]])
-        files[name] = CHECKOUT / "build" / "extended" / f"{name}-{hashlib.sha256(inputs.encode()).hexdigest()[:12]}"
-    return files
 
 
 def judge(name: str, code: int, output: str, report: Path) -> Result:
@@ -160,8 +130,7 @@ def _run_all(names: Sequence[str], labs: Sequence[Settings], pass_files: dict[st
             fleet.down(lab)
             result = _run(name, lab)
             if name in pass_files and result.outcome == "passed":
-                pass_files[name].parent.mkdir(parents=True, exist_ok=True)
-                pass_files[name].touch()
+                pass_records.write_record(pass_files[name])
             fleet.down(lab)  # an idle cluster would slow down the scenarios that are still running
             return result
         except LabError as error:
@@ -184,10 +153,11 @@ def main(argv: Sequence[str]) -> int:
     selected, pass_files = select(known, argv), {}
     if "--extended" in argv:
         os.environ["LAB_EXTENDED"] = "1"
-        pass_files = _list_pass_files(selected)
+        filters = {name: build_input_filter(CHECKOUT, name) for name in selected}
+        pass_files = pass_records.locate_records(CHECKOUT, filters)
     passed = [name for name, path in pass_files.items() if path.exists()]
     if passed:
-        print(f"passed earlier: {', '.join(passed)}; remove build/extended to repeat them", flush=True)
+        print(f"passed earlier: {', '.join(passed)}; remove {pass_records.DIRECTORY} to repeat them", flush=True)
     names = [name for name in selected if name not in passed]
     if not names:
         return 0

@@ -114,6 +114,31 @@ def test_an_edit_to_one_scenario_repeats_only_that_one(run, tmp_path):
         assert run("--extended") == (0, repeated)
 
 
+@pytest.mark.parametrize(
+    ("code", "repeated_by"),
+    [
+        ('PAGE = "docs/a/one.md#section"', ["docs/a/one.md"]),
+        ('PAGE = CHECKOUT / "docs" / "a" / "one.md"', ["docs/a/one.md"]),
+        ('PAGE = "README.md"', ["README.md"]),
+        ('PAGE = f"docs/a/{name}.md"', ["docs/a/one.md", "docs/a/phone.md"]),
+        ("from lab.testkit import (\n    power,\n    outer,\n)", ["docs/a/phone.md"]),
+        ("from lab.testkit.inner import read", ["docs/a/phone.md"]),
+    ],
+)
+def test_a_page_repeats_only_the_scenarios_that_read_it(run, tmp_path, code, repeated_by):
+    def write(path, text):
+        (tmp_path / path).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / path).write_text(text)
+
+    write("molecule/gates/test.py", code)
+    write("lab/testkit/outer/__init__.py", "from lab.testkit import inner")
+    write("lab/testkit/inner.py", 'from lab.testkit import outer\nPAGE = "phone.md"')
+    run("--extended")
+    for page in ("docs/a/one.md", "docs/a/phone.md", "README.md"):
+        write(page, "new")
+        assert run("--extended") == (0, ["gates"] if page in repeated_by else []), page
+
+
 def test_a_run_of_selected_cases_does_not_count_for_the_whole_scenario(run, monkeypatch):
     monkeypatch.setenv("PYTEST_ADDOPTS", "-k one_case")
     run("--extended")
