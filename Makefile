@@ -127,7 +127,9 @@ demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab st
 
 # Run two independent targets at a time, and keep the output of each together. One failure does not hide the others.
 TOGETHER := --keep-going --jobs=2 --output-sync=target
-LINTERS := sanity lint-ansible lint-galaxy lint-types lint-style lint-shell lint-go lint-alerts
+QUICK_LINTERS := lint-types lint-style lint-shell
+SLOW_LINTERS := sanity lint-ansible lint-galaxy lint-go lint-alerts
+LINTERS := $(SLOW_LINTERS) $(QUICK_LINTERS)
 
 .PHONY: lint
 lint: $(VENV)/.release ## run all linters
@@ -199,8 +201,10 @@ PYTEST := -m pytest -q -p no:cacheprovider --continue-on-collection-errors
 # These tests boot containers and mostly wait, which leaves the CPU to other targets.
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*/*_in_systemd.py)
 
+UNIT_VENVS := $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready
+
 .PHONY: unit
-unit: $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready ## run the unit tests with every available Python and ansible-core, and the model check
+unit: $(UNIT_VENVS) ## run the unit tests with every available Python and ansible-core, and the model check
 	# Lower the priority once only, or the tests that boot containers starve.
 	$(NICE) $(MAKE) NICE= $(TOGETHER) $(UNITS)
 
@@ -294,10 +298,31 @@ migration: standin
 # The role tests take the most CPU time, and the scenarios already run the roles with a recent ansible-core.
 .PHONY: test-all
 test-all: export LEFT_OUT_next := tests/unit/roles
-test-all: ## run what CI runs: linters, unit tests, model check, conformance, scenarios
+test-all: ## run what CI runs: linters, unit tests, model check, conformance, scenarios; skips what has passed
 	.ci/tools
 	$(MAKE) --jobs=3 --output-sync=target $(VENV)/.release standin image
-	$(SUITE) lint unit conformance-and-scenarios
+	$(SUITE) --first quick-linters slow-linters unit-tests conformance-and-scenarios
+
+# Runs a target, unless it has passed with the same inputs.
+resume-%:
+	$(BIN)/python -m lab.resume $*
+
+# The parts of test-all. They run the same targets as `make lint` and `make unit`.
+.PHONY: quick-linters slow-linters unit-tests conformance-and-scenarios
+quick-linters:
+	$(MAKE) $(TOGETHER) $(addprefix resume-,$(QUICK_LINTERS))
+
+slow-linters:
+	$(NICE) $(MAKE) $(TOGETHER) $(addprefix resume-,$(SLOW_LINTERS))
+
+unit-tests: $(UNIT_VENVS)
+	$(NICE) $(MAKE) NICE= $(TOGETHER) $(addprefix resume-,$(UNITS))
+
+conformance-and-scenarios:
+	status=0
+	$(MAKE) --jobs=2 resume-conformance proxy-image || status=1
+	$(MAKE) scenarios S=--resume || status=1
+	exit $$status
 
 .PHONY: test-extended
 test-extended: ## run every scenario and case that has not passed with this code yet; S="NAME ..." selects some
@@ -313,13 +338,6 @@ list-scenarios:
 .PHONY: defects
 defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; N=200 SEED=0
 	$(PYTHON) -m lab.defects $(call count,--defects) --seed $(SEED)
-
-.PHONY: conformance-and-scenarios
-conformance-and-scenarios:
-	status=0
-	$(MAKE) --jobs=2 conformance proxy-image || status=1
-	$(MAKE) scenarios || status=1
-	exit $$status
 
 # Built in advance, or a lab would wait for it.
 .PHONY: proxy-image

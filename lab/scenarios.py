@@ -1,13 +1,13 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Run the Molecule scenarios: `python3 -m lab.scenarios [--extended] [NAME ...]`.
+"""Run the Molecule scenarios: `python3 -m lab.scenarios [--extended] [--resume] [NAME ...]`.
 
 Every scenario runs even if an earlier one failed, and its output is printed in one piece. The summary has the cause of
 each failure. LABS scenarios run in parallel, each in its own lab: a migration waits so often that a single one
 leaves half of two cores idle.
 
-An extended run skips the scenarios that have passed with the same code, so it resumes after an interruption.
+`--resume` skips the scenarios that have passed with the same inputs. `--extended` implies it.
 """
 
 from __future__ import annotations
@@ -146,13 +146,14 @@ def _run_all(names: Sequence[str], labs: Sequence[Settings], pass_files: dict[st
 def main(argv: Sequence[str]) -> int:
     """Run the selected scenarios, and return 0 if none failed."""
     known = find(CHECKOUT / "molecule")
-    unknown = sorted(set(argv) - {*known, "--extended"})
+    unknown = sorted(set(argv) - {*known, "--extended", "--resume"})
     if unknown:
         print(f"no such scenario: {', '.join(unknown)}; there are: {', '.join(known)}", file=sys.stderr)
         return 2
     selected, pass_files = select(known, argv), {}
     if "--extended" in argv:
         os.environ["LAB_EXTENDED"] = "1"
+    if "--extended" in argv or "--resume" in argv:
         filters = {name: build_input_filter(CHECKOUT, name) for name in selected}
         pass_files = pass_records.locate_records(CHECKOUT, filters)
     passed = [name for name, path in pass_files.items() if path.exists()]
@@ -161,8 +162,8 @@ def main(argv: Sequence[str]) -> int:
     names = [name for name in selected if name not in passed]
     if not names:
         return 0
-    if not argv:
-        print(f"not run: {', '.join(sorted({*known} - {*names}))}; `make test-extended` runs them", flush=True)
+    if set(argv) <= {"--resume"}:
+        print(f"not run: {', '.join(sorted({*known} - {*selected}))}; `make test-extended` runs them", flush=True)
     fleet.check_machine()
     fleet.remove_abandoned()  # frees their networks
     labs = parallel_labs(from_environment(), min(len(names), int(os.environ.get("LABS") or 2)))

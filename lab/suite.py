@@ -68,17 +68,26 @@ def run_target(target: str) -> Result:
 def main(argv: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m lab.suite", description=__doc__)
     parser.add_argument("--if-lab", metavar="TARGET", help="skip it if no lab boots here; with CI set, that fails")
+    parser.add_argument("--first", metavar="TARGET", help="run it before the others; without CI, a failure skips them")
     parser.add_argument("targets", nargs="+")
     options, begin = parser.parse_args(argv), time.monotonic()
-    with concurrent.futures.ThreadPoolExecutor(len(options.targets)) as pool:
-        others, results = pool.map(run_target, options.targets), []
-        if options.if_lab:
-            results.append(_run_in_lab(options.if_lab))
-        results += others
+    results = [run_target(options.first)] if options.first else []
+    # A developer can fix it and resume, but a CI run has to report every failure.
+    if exit_code(results) and not os.environ.get("CI"):
+        results += [Result(target, "skipped", remark=f"{options.first} has failed") for target in options.targets]
+    else:
+        results += _run_together(options.targets, options.if_lab)
     skipped = "".join(f", WITHOUT {result.name}" for result in results if result.outcome == "skipped")
     outcome = "FAILED" if exit_code(results) else "Passed"
     print(f"\n--- Summary\n{format_summary(results)}\n{outcome} in {time.monotonic() - begin:.0f} s{skipped}.")
     return exit_code(results)
+
+
+def _run_together(targets: Sequence[str], lab_target: str | None) -> list[Result]:
+    with concurrent.futures.ThreadPoolExecutor(len(targets)) as pool:
+        others = pool.map(run_target, targets)
+        results = [_run_in_lab(lab_target)] if lab_target else []
+        return [*results, *others]
 
 
 def _run_in_lab(target: str) -> Result:

@@ -77,6 +77,13 @@ def test_an_extended_run_resumes_with_what_has_not_passed(run):
     assert run() == (0, ["migrate", "gates"])
 
 
+def test_a_regular_run_resumes_on_request_and_does_not_count_as_extended(run):
+    assert run("--resume", migrate="FAILED") == (1, ["migrate", "gates"])
+    assert run("--resume") == (0, ["migrate"])
+    assert run("--resume") == (0, [])
+    assert run("--extended") == (0, KNOWN)
+
+
 def test_other_code_or_another_node_repeats_everything(run, tmp_path, monkeypatch):
     for text in ("old", "new"):
         (tmp_path / "code.py").write_text(text)
