@@ -34,7 +34,7 @@ from lab.settings import CHECKOUT, Settings, from_environment
 from lab.shell import exit_on_sigterm, run
 
 # These need the client that `make geth` builds.
-_EVM = ("adopt", "evm", "large_data", "toolbox")
+_EVM = ("adopt", "evm", "large_data", "manual", "toolbox")
 _GETH_LOCK = threading.Lock()
 _GETH_TIMEOUT_S = 3600
 # What CI runs. The others have to be named, or need --extended.

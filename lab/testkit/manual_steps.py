@@ -1,0 +1,44 @@
+# Copyright (c) 2026, the evnode.sequencer_ha authors
+# GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""The steps of a procedure that are not commands: edit the inventory, and provide a blank host."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+from pathlib import Path
+
+import yaml
+
+from lab import execution, fleet, machine
+from lab.execution import reth
+from lab.settings import Host, Settings
+from lab.shell import run
+from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+
+
+def create_controller(lab: Settings, directory: Path) -> Controller:
+    """Return a controller with the example inventory, whose members are the lab's first three hosts."""
+    members = dataclasses.replace(lab, size=3)
+    settings = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
+    controller = Controller(members, directory, settings={**settings, "evnode_execution_service": execution.UNIT})
+    set_members(controller, members.hosts)
+    return controller
+
+
+def set_members(controller: Controller, hosts: Sequence[Host]) -> None:
+    """Edit the inventory. The first host is the sequencer host."""
+    text = yaml.safe_dump(fleet.inventory(controller.lab, hosts), sort_keys=False)
+    controller.inventory.write_text(text, encoding="utf-8")
+
+
+def provide_blank_host(lab: Settings, host: Host) -> None:
+    """Replace a host of an EVM chain with one that has only what the lab's binaries need to run."""
+    fleet.replace(lab, host)
+    # Not with `execution.up`, which would overwrite the libraries of the running clients.
+    if libraries := reth.find_libraries():
+        run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
+        machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
+    if execution.needs_proxy():
+        execution._install_proxy(host)
