@@ -171,7 +171,7 @@ class Controller:
     ) -> None:
         self.lab, self.directory, self.playbook = lab, directory, playbook
         self._binary = ansible or ansible_binary("ansible-playbook")
-        self._cwd = cwd or lab.checkout
+        self.cwd = cwd or lab.checkout
         self.home, self.tmp, self.reports = directory / "home", directory / "tmp", directory / "reports"
         for path in (directory, self.home, self.tmp, self.reports):
             path.mkdir(parents=True, exist_ok=True)
@@ -220,7 +220,7 @@ class Controller:
     ) -> PlaybookRun:
         """Start a run, with a log named after `name`. The inventory defaults to the controller's own."""
         argv = [str(self._binary), self.playbook, "-i", str(inventory or self.inventory), *arguments]
-        return self._spawn(name, argv, self.environment, self._cwd, limit)
+        return self._spawn(name, argv, self.environment, self.cwd, limit)
 
     def run_script(self, name: str, script: str) -> Outcome:
         """Run shell commands in the directory that has `inventory/`, with the output that the manual shows."""

@@ -29,7 +29,6 @@ HOSTS = 3
 CHAIN = False
 PACKAGES = toolbox.PACKAGES
 SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
-OVERRIDE = f"{toolbox.STACKS}/fullnode/docker-compose.override.yml"
 CLIENT_UNIT = "ev-node-client"
 LAST_SECONDS = 5
 """The README's limit: a leader that fails can lose the transactions of its last seconds."""
@@ -75,7 +74,11 @@ def write_manual_override(host: Host, peers: str, enodes: str, *, reconnects: bo
     (text,) = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
     genesis = execution.call_rpc(host, "eth_getBlockByNumber", "0x0", False, at=("127.0.0.1", toolbox.MEMBER_ETH_PORT))
     text = text.replace("ENODES", enodes).replace("PEERS", peers).replace("GENESIS_HASH", genesis["hash"])
-    machine.execute(host, ["tee", OVERRIDE], stdin=text if reconnects else text.replace("(admin nodeInfo;", "(exit;"))
+    machine.execute(
+        host,
+        ["tee", toolbox.FULL_NODE_OVERRIDE],
+        stdin=text if reconnects else text.replace("(admin nodeInfo;", "(exit;"),
+    )
 
 
 def assert_faucet_reaches_the_sequencer(host: Host) -> None:
@@ -182,13 +185,7 @@ def test_the_full_node_gets_all_members_as_peers(lab: Settings, controller: Cont
     assert (status.outcome.code, status.health["state"]) == (0, "healthy"), status.outcome.tail()
     (notice,) = (each for each in status.health["reasons"] if each["id"] == "full-node-one-peer")
     assert "container ev-reth-fullnode on node-1 (peer: node-1)" in notice["message"]
-    flags = dict(re.findall(r"(--[\w.-]+)=(\S+)", notice["remedy"]))
-    file = machine.root(host) / OVERRIDE.lstrip("/")
-    document = yaml.safe_load(file.read_text(encoding="utf-8"))
-    for service in document["services"].values():
-        words = service["command"]
-        service["command"] = [flags.get(before, word) for before, word in zip(["", *words], words, strict=False)]
-    file.write_text(yaml.safe_dump(document), encoding="utf-8")
+    toolbox.set_full_node_flags(host, dict(re.findall(r"(--[\w.-]+)=(\S+)", notice["remedy"])))
     toolbox.up(host, "fullnode")
     assert wallet.list_lost() == []
     toolbox.wait_for_peers(host, HOSTS)

@@ -10,7 +10,10 @@ from __future__ import annotations
 
 import json
 import shutil
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+
+import yaml
 
 from lab import chain, execution, machine
 from lab.execution import reth
@@ -22,6 +25,7 @@ from lab.testkit.toolbox.wallet import ACCOUNTS, call
 
 PACKAGES = f"docker-compose {container.DOCKER_PACKAGES} haproxy jq nginx-light socat"
 STACKS = "/srv/stacks"
+FULL_NODE_OVERRIDE = f"{STACKS}/fullnode/docker-compose.override.yml"
 PROJECTS = ("da-local", "single-sequencer", "fullnode", "eth-faucet")
 MEMBER_ETH_PORT, MEMBER_RPC_PORT = 8547, 7332
 """Where adopt puts the sequencer's ports, because the full node publishes their numbers."""
@@ -77,9 +81,9 @@ systemctl enable --quiet --now lab-adapter
 """
 
 
-def start(lab: Settings) -> None:
-    """Start all projects on the first host, and wait until the public RPC has blocks."""
-    for member in lab.hosts:
+def start(lab: Settings, members: Sequence[Host] = ()) -> None:
+    """Start all projects on the first host, and wait until the public RPC has blocks. `members` defaults to all."""
+    for member in members or lab.hosts:
         compose.copy_scripts(member)
         if _NEEDS_ADAPTER:
             shutil.copy(_DIRECTORY / "adapter.py", machine.root(member) / "root")
@@ -117,6 +121,22 @@ def install(lab: Settings, host: Host) -> None:
     for project in PROJECTS:
         text = "".join(f"{name}={value}\n" for name, value in variables.items())
         (stacks / project / ".env").write_text(text, encoding="utf-8")
+
+
+def admit_adapter(host: Host) -> None:
+    """Let the containers reach the adapter once ufw is enabled. A real ev-reth needs no such rule."""
+    if _NEEDS_ADAPTER:
+        sh(host, "ufw allow in on br-+ to any proto tcp port 18640:18643")
+
+
+def set_full_node_flags(host: Host, flags: Mapping[str, str]) -> None:
+    """Replace the values of these flags in the commands that adopt has printed for the full node."""
+    file = machine.root(host) / FULL_NODE_OVERRIDE.lstrip("/")
+    document = yaml.safe_load(file.read_text(encoding="utf-8"))
+    for service in document["services"].values():
+        words = service["command"]
+        service["command"] = [flags.get(before, word) for before, word in zip(["", *words], words, strict=False)]
+    file.write_text(yaml.safe_dump(document), encoding="utf-8")
 
 
 def sh(host: Host, script: str) -> str:
