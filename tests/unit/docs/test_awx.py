@@ -173,6 +173,7 @@ def test_every_action_and_option_has_a_template_or_is_for_administrators() -> No
 
 def list_code(page: str) -> Iterator[tuple[str, bool]]:
     """Yield each piece of code in a page, and whether it is a line of a code block."""
+    page = re.sub(r"```text\n.*?```", "", page, flags=re.DOTALL)  # samples of output
     fenced = re.compile(r"```\w*\n(.*?)```", re.DOTALL)
     for block in fenced.findall(page):
         yield from ((line.strip(), True) for line in block.replace("\\\n", " ").splitlines() if line.strip())
