@@ -350,6 +350,7 @@ def raft_members(run: Run, profiles: Mapping[str, Profile]) -> list[str]:
     newest = max(configured.values(), key=lambda profile: profile["cluster"] or 1)
     number = int(newest["cluster"] or 1)
     names = {f"{node_id}{cluster_suffix(number)}": name for name, node_id in run.ids.items()}
+    names |= {f"{name}{cluster_suffix(number)}": name for name in run.lost}
     # A member lists itself first, whatever evnode_node_id is by now.
     names |= {
         next(iter(profile["membership"])): name

@@ -38,6 +38,10 @@ def member_problem(run: Run, hosts: Hosts, name: str) -> Finding | None:
         return maintenance_finding(name)
     if name in hosts.unread:
         return _unread(name, hosts.unread[name], DEGRADED, f" {ADDRESS_HINT} {REPLACE_HINT}")
+    if name in run.lost:
+        message = f"{name} was not contacted, because evnode_rollback_lost names it."
+        remedy = "It counts towards the quorum until the rollback is complete."
+        return catalog.UNREACHABLE(name, message, remedy, severity=DEGRADED)
     if name not in hosts.statuses:
         message = (
             f"{name} is a member of the Raft cluster, but is not in the inventory. It still counts towards the quorum."

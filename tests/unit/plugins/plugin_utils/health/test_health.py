@@ -100,6 +100,17 @@ def test_a_member_that_was_removed_from_the_inventory_still_counts() -> None:
     assert "2 of 3 members are in sync, and no further failure" in result["lines"][-1]
 
 
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_member_that_a_rollback_names_as_lost_is_not_said_to_be_missing_from_the_inventory(number: int) -> None:
+    hostvars = {name: {"ansible_host": f"10.0.0.{name[-1]}"} for name in NAMES}
+    for name in NAMES[:2]:
+        hostvars[name]["verification_health"] = member(name, number=number)
+    hostvars["localhost"] = {"discovery_request": {"tags": ["rollback"], "lost": ["node-3"]}}
+    result = closing({}, "rollback", hostvars=hostvars, ansible_check_mode=True)
+    assert findings(result) == [("unreachable", "node-3")]
+    assert "evnode_rollback_lost" in result["lines"][0] and "inventory" not in " ".join(result["lines"])
+
+
 def test_hosts_that_are_not_members_do_not_count() -> None:
     result = closing({**cluster(), "node-4": UNREACHABLE, "node-5": node("follower")}, groups=members(5))
     assert (result["health"]["state"], result["health"]["raft_members"]) == ("healthy", NAMES)
