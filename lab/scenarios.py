@@ -41,9 +41,9 @@ _GETH_TIMEOUT_S = 3600
 REGULAR = ("evm", "gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
-    "advice", "toolbox", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports", "proxy",
-    "released", "evm", "migrate", "settings", "setups", "copy", "servers", "power", "gates", "history", "default",
-    "alternative", "account", "refusals",
+    "advice", "toolbox", "manual", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports",
+    "proxy", "released", "evm", "migrate", "settings", "setups", "copy", "servers", "power", "gates", "history",
+    "default", "alternative", "account", "refusals",
 )  # fmt: skip
 
 

@@ -141,7 +141,7 @@ def up(lab: Settings) -> str:
     hosts = lab.hosts[:1] if os.environ["LAB_EXECUTION"] == "geth on node-1" else lab.hosts
     fleet.run_on_each(hosts, lambda host: _install(host, client, secret.read_text(encoding="utf-8")))
     if needs_proxy():
-        fleet.run_on_each(lab.hosts, _install_proxy)
+        fleet.run_on_each(lab.hosts, install_proxy)
     found = {host.name: wait_until_ready(host) for host in hosts}
     if len(set(found.values())) != 1:
         raise LabError(f"execution clients of one genesis have several: {found}")
@@ -191,7 +191,7 @@ def install_with_peers(lab: Settings, host: Host, enodes: list[str]) -> None:
     machine.execute(host, ["sh", "-ec", f"systemctl daemon-reload; systemctl restart {UNIT}"])
 
 
-def _install_proxy(host: Host) -> None:
+def install_proxy(host: Host) -> None:
     """Install and start the proxy between the real node and its client."""
     machine.execute(host, ["tee", _PROXY], stdin=Path(__file__).with_name("proxy.py").read_text(encoding="utf-8"))
     machine.execute(host, ["tee", "/etc/systemd/system/evm-proxy.service"], stdin=_PROXY_FILE)

@@ -41,4 +41,4 @@ def provide_blank_host(lab: Settings, host: Host) -> None:
         run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
         machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
     if execution.needs_proxy():
-        execution._install_proxy(host)
+        execution.install_proxy(host)
