@@ -131,10 +131,8 @@ def head(host: Host) -> tuple[int, str]:
 def up(lab: Settings) -> str:
     """Install and start the clients, and return the hash of their genesis."""
     client = require_binary(lab)
-    if libraries := reth.find_libraries():
-        for host in filter(machine.is_on, lab.hosts):
-            run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
-            machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
+    for host in filter(machine.is_on, lab.hosts):
+        install_libraries(host)
     secret = lab.state / "jwt.hex"
     if not secret.exists():
         secret.write_text(secrets.token_hex(32) + "\n", encoding="utf-8")
@@ -189,6 +187,13 @@ def install_with_peers(lab: Settings, host: Host, enodes: list[str]) -> None:
     unit = _UNIT_FILE.replace("--datadir", f"{peers} --datadir")
     machine.execute(host, ["tee", f"/etc/systemd/system/{UNIT}.service"], stdin=unit)
     machine.execute(host, ["sh", "-ec", f"systemctl daemon-reload; systemctl restart {UNIT}"])
+
+
+def install_libraries(host: Host) -> None:
+    """Copy RETH_LIBRARIES to a host, if that is set."""
+    if libraries := reth.find_libraries():
+        run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
+        machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
 
 
 def install_proxy(host: Host) -> None:

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The steps of a procedure that are not commands: edit the inventory, and provide a blank host."""
+"""The steps of a procedure that are not commands: edit the inventory, provide a blank host, and check the chain."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from pathlib import Path
 
 import yaml
 
-from lab import execution, fleet, machine
-from lab.execution import reth
+from lab import execution, fleet
 from lab.settings import Host, Settings
-from lab.shell import run
+from lab.testkit import power
+from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
 
 
@@ -37,8 +37,12 @@ def provide_blank_host(lab: Settings, host: Host) -> None:
     """Replace a host of an EVM chain with one that has only what the lab's binaries need to run."""
     fleet.replace(lab, host)
     # Not with `execution.up`, which would overwrite the libraries of the running clients.
-    if libraries := reth.find_libraries():
-        run(["cp", "-rLT", libraries, f"{machine.root(host)}{reth.LIBRARY_DIR}"])
-        machine.execute(host, ["sh", "-ec", f"echo {reth.LIBRARY_DIR} >/etc/ld.so.conf.d/zz_reth.conf; ldconfig"])
+    execution.install_libraries(host)
     if execution.needs_proxy():
         execution.install_proxy(host)
+
+
+def assert_one_growing_chain(cluster: Settings) -> None:
+    power.wait_for_leader(cluster, timeout=300)
+    second_blocks = Ledger(cluster).find_second_blocks()
+    assert second_blocks == [], second_blocks

@@ -16,6 +16,7 @@ from lab.shell import wait_for
 from lab.testkit import archive, history, manual_steps, power, recovery
 from lab.testkit.ledger import Ledger
 from lab.testkit.manual import Procedure
+from lab.testkit.manual_steps import assert_one_growing_chain
 
 pytestmark = pytest.mark.extended
 
@@ -38,12 +39,7 @@ def cluster(controller):
     return controller.lab
 
 
-def assert_one_growing_chain(cluster):
-    power.wait_for_leader(cluster, timeout=300)
-    assert Ledger(cluster).find_second_blocks() == []
-
-
-def wait_until_no_leader(cluster, hosts):
+def wait_until_no_leader(cluster):
     def find_problem():
         leaders = history.leaders(cluster)
         return f"leaders: {leaders}" if leaders else None
@@ -56,7 +52,7 @@ def test_one_host_is_lost_and_another_node_is_stopped(controller, cluster):
     machine.shutdown(lost)  # after a power cut, geth would execute the whole chain again
     power.wait_for_leader(cluster, [survivor, stopped])
     machine.execute(stopped, ["systemctl", "stop", cluster.layout.unit])
-    wait_until_no_leader(cluster, [survivor])
+    wait_until_no_leader(cluster)
     with Procedure(controller, f"{OUTAGE}#find-the-cause") as page:
         page.run("status", fails=True)
     with Procedure(controller, f"{OUTAGE}#member-down") as page:
@@ -99,7 +95,7 @@ def test_no_leader(controller, cluster):
     first, second, third = cluster.hosts
     network.partition(cluster, first, [second, third])
     network.partition(cluster, second, [third])
-    wait_until_no_leader(cluster, cluster.hosts)
+    wait_until_no_leader(cluster)
     with Procedure(controller, f"{OUTAGE}#no-leader") as page:
         page.run("status", fails=True)
     network.set_cuts(cluster, set())
@@ -125,7 +121,7 @@ def test_quorum_lost(controller, cluster):
     height = history.height(cluster, survivor)
     blocks = history.blocks(cluster, survivor, 1, height)
     fleet.run_on_each(lost, machine.power_cut)
-    wait_until_no_leader(cluster, [survivor])
+    wait_until_no_leader(cluster)
     with Procedure(controller, f"{OUTAGE}#quorum-lost") as page:
         page.run("status", fails=True)
         page.run("--check")

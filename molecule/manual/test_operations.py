@@ -12,8 +12,8 @@ import pytest
 from lab import chain, execution, fleet, machine
 from lab.testkit import history, manual_steps, power
 from lab.testkit.client_upgrade import Clients, write_build
-from lab.testkit.ledger import Ledger
 from lab.testkit.manual import Procedure
+from lab.testkit.manual_steps import assert_one_growing_chain
 
 pytestmark = pytest.mark.extended
 
@@ -39,11 +39,6 @@ def read_nodes(cluster):
 
 def read_clients(cluster):
     return Clients(cluster, execution.UNIT).read_all()
-
-
-def assert_one_growing_chain(cluster):
-    power.wait_for_leader(cluster, timeout=300)
-    assert Ledger(cluster).find_second_blocks() == []
 
 
 def read_last_blocks(cluster):

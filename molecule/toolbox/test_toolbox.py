@@ -30,8 +30,6 @@ CHAIN = False
 PACKAGES = toolbox.PACKAGES
 SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
 CLIENT_UNIT = "ev-node-client"
-LAST_SECONDS = 5
-"""The README's limit: a leader that fails can lose the transactions of its last seconds."""
 
 Note = Callable[[str], None]
 
@@ -211,12 +209,7 @@ def test_a_second_full_node_survives_the_first_host(
         toolbox.wait_for_peers(host, HOSTS)
         # The pool of the first full node is lost with its host.
         with wallet.paused():
-            network.partition(lab, first, [])
-            machine.power_cut(first)
-            cut_at = time.time()
-            lost = second.list_lost()
-            note(f"power loss of node-1: {len(lost)} lost at node-3, served again after {time.time() - cut_at:.0f} s")
-            assert [each for each in lost if abs(each.at - cut_at) > LAST_SECONDS] == []
+            lost = toolbox.lose_host(lab, first, second, note)
             toolbox.up(host, "fullnode", "--force-recreate")
             assert second.list_lost() == lost
             restart_with_pool(host, second, peers, enodes, first, note)

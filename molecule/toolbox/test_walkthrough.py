@@ -10,7 +10,6 @@ ended.
 from __future__ import annotations
 
 import re
-import time
 
 import pytest
 import yaml
@@ -26,8 +25,6 @@ CHAIN = False
 PACKAGES = f"{toolbox.PACKAGES} prometheus ufw"
 PAGE = "docs/start/walkthrough.md"
 CLIENTS_PAGE = "docs/migrate/clients.md"
-LAST_SECONDS = 5
-"""The README's limit: a leader that fails can lose the transactions of its last seconds."""
 
 pytestmark = pytest.mark.extended
 
@@ -141,12 +138,7 @@ def test_the_load_balancer_survives_the_first_host(lab, wallet, note):
     first = lab.hosts[0]
     with wallet.paused(), Wallet(lab.hosts[3], 2) as balanced:
         assert balanced.list_lost() == []
-        network.partition(lab, first, [])
-        machine.power_cut(first)
-        cut_at = time.time()
-        lost = balanced.list_lost()
-        note(f"power loss of node-1: {len(lost)} lost, served again after {time.time() - cut_at:.0f} s")
-        assert [each for each in lost if abs(each.at - cut_at) > LAST_SECONDS] == []
+        toolbox.lose_host(lab, first, balanced, note)
         network.heal(lab, first)
         fleet.power_on(lab, [first])
         toolbox.wait_until_caught_up(first, lab.hosts[1])
@@ -154,7 +146,7 @@ def test_the_load_balancer_survives_the_first_host(lab, wallet, note):
 
 
 def test_the_page_on_the_rpc_address_sets_up_the_same(lab, controller, wallet):
-    """It begins with its way back, because the walkthrough has installed the proxy."""
+    """It first turns the proxy off, because the walkthrough has installed the proxy."""
     places = {"every member": lab.hosts[:3], "ops": [lab.hosts[3]]}
     operator.wait_until_healthy(controller)
     controller.run_tags("clients", "-e", "evnode_client_proxy=false")

@@ -10,18 +10,20 @@ from __future__ import annotations
 
 import json
 import shutil
-from collections.abc import Mapping, Sequence
+import time
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
 import yaml
 
-from lab import chain, execution, machine
+from lab import chain, execution, machine, network
 from lab.execution import reth
+from lab.execution.traffic import SentTransaction
 from lab.rpc import Node, RpcError
 from lab.settings import Host, Settings
 from lab.shell import run, wait_for
 from lab.testkit import compose, container
-from lab.testkit.toolbox.wallet import ACCOUNTS, call
+from lab.testkit.toolbox.wallet import ACCOUNTS, Wallet, call
 
 PACKAGES = f"docker-compose {container.DOCKER_PACKAGES} haproxy jq nginx-light socat"
 STACKS = "/srv/stacks"
@@ -30,6 +32,8 @@ PROJECTS = ("da-local", "single-sequencer", "fullnode", "eth-faucet")
 MEMBER_ETH_PORT, MEMBER_RPC_PORT = 8547, 7332
 """Where adopt puts the sequencer's ports, because the full node publishes their numbers."""
 TIMEOUT_S = 600
+LAST_SECONDS = 5
+"""The README's limit: a leader that fails can lose the transactions of its last seconds."""
 
 _MAX_LAG_BLOCKS = 20
 _DIRECTORY = Path(__file__).parent
@@ -211,6 +215,18 @@ def wait_for_leader(hosts: list[Host]) -> Host:
 
     wait_for("a leader", describe, timeout=TIMEOUT_S, interval=1)
     return leaders[0]
+
+
+def lose_host(lab: Settings, host: Host, wallet: Wallet, note: Callable[[str], None]) -> list[SentTransaction]:
+    """Cut a host's network and power, and return what a wallet has lost. Fail on a loss outside LAST_SECONDS."""
+    network.partition(lab, host, [])
+    machine.power_cut(host)
+    cut_at = time.time()
+    lost = wallet.list_lost()
+    note(f"power loss of {host.name}: {len(lost)} lost, served again after {time.time() - cut_at:.0f} s")
+    unexplained = [each for each in lost if abs(each.at - cut_at) > LAST_SECONDS]
+    assert unexplained == [], unexplained
+    return lost
 
 
 def list_own_units(host: Host) -> list[str]:

@@ -17,6 +17,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.modules import sequencer_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import STAGES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
+from lab.testkit.manual import make_anchor
 
 CHECKOUT = Path(__file__).parents[3]
 DOCS = CHECKOUT / "docs"
@@ -31,7 +32,7 @@ def anchors(page: Path) -> set[str]:
     text = re.sub(r"```.*?```", "", page.read_text(encoding="utf-8"), flags=re.DOTALL)
     headings = re.findall(r"^#+ (.+)$", text, re.MULTILINE)
     rows = re.findall(r'<a id="([^"]+)"></a>', text)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings} | set(rows)
+    return {make_anchor(heading) for heading in headings} | set(rows)
 
 
 def resolves(link: str, page: Path) -> bool:
