@@ -17,6 +17,10 @@ from tests.unit.plugins.typed_facts import complete_answer
 
 from .runs import CHECKOUT, play
 
+# The checkout contains a link to itself in its collections path. Python validates bytecode by the size and the second
+# of its source, so with a shared cache a test could load the stub of the test before it.
+_NOT_LINKED = ("collections", "build", "__pycache__")
+
 _ACTION = """
 import json
 from ansible.plugins.action import ActionBase
@@ -69,8 +73,7 @@ def run_with_stubs(
         for part in ("", "plugins", "plugins/action"):
             for real in (CHECKOUT / part).iterdir():
                 link = collection / part / real.name
-                # The checkout contains a link to itself in its collections path.
-                if not link.exists() and real.name not in ("collections", "build") and not real.name.startswith("."):
+                if not link.exists() and real.name not in _NOT_LINKED and not real.name.startswith("."):
                     link.symlink_to(real)
     for module in answers:
         action = collection / "plugins" / "action" / f"{module}.py"
