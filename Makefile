@@ -272,7 +272,7 @@ model-recovery: $(VENV)/.ready ## check the decisions and the advice in every st
 	$(PYTHON) -m lab.model.recovery $(S)
 
 # These need the test packages, not only those of a lab.
-conformance scenarios bench bench-clients chaos preflight-matrix: $(VENV)/.ready
+conformance scenarios bench bench-recovery bench-clients chaos preflight-matrix: $(VENV)/.ready
 
 .PHONY: conformance
 conformance: standin ## test the behaviour of the stand-in node, or of EVNODE_BINARY
@@ -345,13 +345,19 @@ proxy-image:
 	LAB_PACKAGES=haproxy $(NICE) $(LAB) image >/dev/null
 
 .PHONY: bench
+bench: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
 bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
 	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench $(call count,--runs) --against "$(AGAINST)"
-	$(MAKE) bench-clients
+	$(MAKE) bench-recovery bench-clients
+
+.PHONY: bench-recovery
+bench-recovery: export LAB_HOSTS := 3
+bench-recovery: standin ## only the second part of bench: status and repair on a stopped chain; N=5 AGAINST=COMMIT
+	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench_recovery $(call count,--runs) --against "$(AGAINST)"
 
 .PHONY: bench-clients
 bench-clients: export LAB_HOSTS := $(if $(LAB_EXECUTION),5,3)
-bench-clients: standin ## only the second part of bench: what clients of the proxy see; N=5 [LAB_EXECUTION="geth on node-1"]
+bench-clients: standin ## only the third part of bench: what clients of the proxy see; N=5 [LAB_EXECUTION="geth on node-1"]
 	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(PYTHON) -m lab.bench_clients $(call count,--runs)
 
 CHAOS_runs = $(PYTHON) -m lab.chaos $(call count,--cases)

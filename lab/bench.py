@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import argparse
 import json
+import os
 import random
 import shutil
 import statistics
@@ -39,7 +40,7 @@ COMMANDS: Mapping[str, Sequence[str]] = {
     "status": ["--tags", "status"],
     "rollback": ["--tags", "rollback"],
 }
-BASELINE, CUTOVER, ROLLBACK = DOWNTIMES = ("restart downtime", "cutover downtime", "rollback downtime")
+BASELINE, CUTOVER, ROLLBACK = "restart downtime", "cutover downtime", "rollback downtime"
 
 
 def export_tree(revision: str) -> Path:
@@ -53,6 +54,22 @@ def export_tree(revision: str) -> Path:
         directory.mkdir(parents=True)
         subprocess.run(["tar", "--extract", "--directory", directory], input=archive.stdout, check=True)
     return directory
+
+
+def read_cpu_seconds() -> float:
+    """Return the CPU time that this machine has used since it booted: for the controller, the modules and the nodes."""
+    columns = Path("/proc/stat").read_text(encoding="ascii").split()[1:8]
+    user, nice, system, _idle, _iowait, irq, softirq = map(int, columns)
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
+
+
+def start_chain(lab: Settings, source: Path, directory: Path) -> Controller:
+    """Start a new chain, and return a controller with the collection in `source` and the example inventory."""
+    fleet.down(lab)
+    chain.up(lab)
+    shutil.rmtree(directory, ignore_errors=True)
+    settings = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
+    return Controller(lab, directory, cwd=source, collections=source / "collections", settings=settings)
 
 
 def measure_restart(lab: Settings) -> float:
@@ -70,18 +87,16 @@ def measure(lab: Settings, source: Path, directory: Path) -> dict[str, float]:
 
     Raise LabError if one fails or leaves the chain inconsistent.
     """
-    fleet.down(lab)
-    chain.up(lab)
-    shutil.rmtree(directory, ignore_errors=True)
-    settings = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
-    controller = Controller(lab, directory, cwd=source, collections=source / "collections", settings=settings)
+    controller = start_chain(lab, source, directory)
     first, seconds = lab.hosts[0], {BASELINE: measure_restart(lab)}
     for name, arguments in COMMANDS.items():
         before = history.height(lab, first) or 1
+        cpu_before = read_cpu_seconds()
         outcome = controller.run(name.replace(" ", "-"), *arguments)
         if outcome.code or (name == "second run" and outcome.count("changed")):
             raise LabError(f"{name}: {outcome.errors(6) if outcome.code else 'it changed something'}")
         seconds[name] = outcome.seconds
+        seconds[f"{name}, CPU"] = read_cpu_seconds() - cpu_before
         if name == "migration":
             receipt = history.receipt(lab, first)
             problems = history.cluster_problems(lab, receipt["n"], receipt["hash"])
@@ -96,11 +111,16 @@ def measure(lab: Settings, source: Path, directory: Path) -> dict[str, float]:
     return seconds
 
 
+def format_run(seconds: Mapping[str, float]) -> str:
+    """Format the figures of one run on one line."""
+    return "; ".join(f"{name} {value:.1f}" for name, value in seconds.items())
+
+
 def table(runs: Mapping[str, Sequence[Mapping[str, float]]]) -> str:
     """Format the median, minimum and maximum of each figure in seconds, and the ratio of the medians of two trees."""
     measured = {source: results for source, results in runs.items() if results}
     lines = [f"{'seconds':<22}" + "".join(f"{source:>12}  (min-max)    " for source in measured)]
-    for name in (*COMMANDS, *DOWNTIMES):
+    for name in dict.fromkeys(name for results in measured.values() for name in results[0]):
         medians, cells = [], ""
         for results in measured.values():
             values = [result[name] for result in results]
@@ -109,6 +129,11 @@ def table(runs: Mapping[str, Sequence[Mapping[str, float]]]) -> str:
         ratio = f"  x {medians[0] / medians[1]:.2f}" if len(medians) == 2 else ""
         lines.append(f"{name:<22}{cells}{ratio}".rstrip())
     return "\n".join(lines)
+
+
+def find_sources(against: str) -> dict[str, Path]:
+    """Return the trees to measure, by name."""
+    return {TODAY: CHECKOUT, **({against: export_tree(against)} if against else {})}
 
 
 def run(lab: Settings, sources: Mapping[str, Path], turns: Iterable[int]) -> int:
@@ -123,8 +148,7 @@ def run(lab: Settings, sources: Mapping[str, Path], turns: Iterable[int]) -> int
                 failed += 1
                 print(f"{turn} {source}: FAILED: {error}", flush=True)
             else:
-                shown = ", ".join(f"{name} {value:.1f}" for name, value in runs[source][-1].items())
-                print(f"{turn} {source}: {shown}", flush=True)
+                print(f"{turn} {source}: {format_run(runs[source][-1])}", flush=True)
             (OUTPUT_DIR / "result.json").write_text(json.dumps(runs, indent=1) + "\n", encoding="utf-8")
     print(f"\n{table(runs)}\n{failed} runs failed; {OUTPUT_DIR / 'result.json'}", flush=True)
     return failed
@@ -138,7 +162,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     options = parser.parse_args(argv)
     try:
         OUTPUT_DIR.mkdir(parents=True, exist_ok=True)
-        sources = {TODAY: CHECKOUT, **({options.against: export_tree(options.against)} if options.against else {})}
+        sources = find_sources(options.against)
         lab = from_environment()
         with fleet.exclusive(lab), fleet.temporary(lab):
             return 1 if run(lab, sources, range(1, options.runs + 1)) else 0

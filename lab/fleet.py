@@ -141,7 +141,7 @@ def _init_disk(lab: Settings, host: Host) -> Path:
 def replace(lab: Settings, host: Host) -> None:
     """Replace a host with a new one that has an empty disk, and the same name, address and SSH host key."""
     machine.power_cut(host)
-    _close_ssh(lab)
+    close_ssh(lab)
     _init_disk(lab, host)
     power_on(lab, [host])
 
@@ -199,7 +199,7 @@ def down(lab: Settings) -> None:
     The parent directories of all labs stay, because another lab may be creating its own directory there right now.
     """
     with _DOWN_LOCK:
-        _close_ssh(lab)
+        close_ssh(lab)
         for record in lab.run_dir.glob("*.pid.json"):
             processes.terminate(record, soft=5)
         run_on_each(lab.all_hosts, machine.power_cut)
@@ -233,7 +233,7 @@ def _remove_claimed(lab: Settings) -> None:
     claims.release(lab)
 
 
-def _close_ssh(lab: Settings) -> None:
+def close_ssh(lab: Settings) -> None:
     """Stop Ansible's SSH control masters.
 
     A later lab has the same addresses, and would reuse their dead connections.
@@ -327,7 +327,7 @@ def restore(lab: Settings, name: str) -> None:
     if not source.is_dir():
         available = sorted(path.name for path in _saves(lab).glob("[!.]*"))
         raise LabError(f"nothing was saved as {name!r}; there is: {', '.join(available) or 'nothing'}")
-    _close_ssh(lab)
+    close_ssh(lab)
     run_on_each(lab.hosts, machine.power_cut)
     network.set_cuts(lab, set())
 

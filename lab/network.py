@@ -208,6 +208,22 @@ def partition(lab: Settings, host: Host, peers: list[Host]) -> None:
     set_cuts(lab, cuts(lab) | pairs)
 
 
+@contextlib.contextmanager
+def dropping_packets(lab: Settings, host: Host) -> Iterator[None]:
+    """Make connections to a host time out, as if it were dead behind a router.
+
+    A partition drops ARP too, so that connections fail after three seconds with "No route to host".
+    """
+    rules = [f'{direction} "{host.port}" ether type != arp drop' for direction in ("iifname", "oifname")]
+    body = "\n".join(["type filter hook forward priority 0", *rules])
+    table = f"table bridge dead {{\nchain forward {{\n{body}\n}}\n}}\n"
+    _run_in_netns(lab.switch_netns, "nft", "-f", "-", stdin=table)
+    try:
+        yield
+    finally:
+        _run_in_netns(lab.switch_netns, "nft", "delete", "table", "bridge", "dead")
+
+
 def heal(lab: Settings, host: Host) -> None:
     """Remove every partition that involves the host."""
     set_cuts(lab, {pair for pair in cuts(lab) if host.port not in pair})
