@@ -11,7 +11,7 @@ from ansible.plugins.action import ActionBase
 
 from ..module_utils._system.errors import HaError
 from ..module_utils._types.mode import Mode
-from ..plugin_utils._action.remote import quiet, require_no_log, send
+from ..plugin_utils._action.remote import connect, quiet, require_no_log, send
 from ..plugin_utils._config.profile import Reading
 from ..plugin_utils._run.running_nodes import has_recent_block
 
@@ -28,6 +28,7 @@ class ActionModule(ActionBase):
             return {**result, **send(self, module_args=arguments, task_vars=task_vars)}
         if boolean(arguments.get("config", False)):
             require_no_log(self)
+        connect(self)
         first = self._read_health({**arguments, "grow_by": 0}, task_vars)
         status: t.Any = first.get("status") or {}
         interval_s = (status.get("profile") or {}).get("longest_interval_s") or 1.0

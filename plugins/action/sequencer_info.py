@@ -13,7 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR
 from ..module_utils._types.readings import ProbeResult
-from ..plugin_utils._action.remote import call, pipelining_problem, require_no_log, secrets_hidden
+from ..plugin_utils._action.remote import call, connect, pipelining_problem, require_no_log, secrets_hidden
 from ..plugin_utils._config.profile import Reading
 from ..plugin_utils._preflight.sequencer_problems import checked_profile
 from ..plugin_utils._run.run import Run
@@ -49,6 +49,7 @@ class ActionModule(ActionBase):
         if options["config"]:
             require_no_log(self)
             module_args.update({key: options[key] for key in ("config", "setting_types")})
+            connect(self)
         run = Run(variables)
         with secrets_hidden(run):
             answer = call(self, "sequencer_info", module_args, variables)

@@ -54,10 +54,17 @@ def quiet(action: ActionBase) -> Iterator[None]:
         with _no_log(action, True):
             yield
     except AnsibleConnectionFailure:
-        # ``no_log`` has censored the reason. Connect once more for a command without secrets, whose error shows it.
-        with _no_log(action, False):
-            action._low_level_execute_command("true", sudoable=False)
+        connect(action)  # ``no_log`` has censored the reason
         raise
+
+
+def connect(action: ActionBase) -> None:
+    """Run a command without secrets on the host, so that a connection error shows its reason.
+
+    The first task of a run calls this before ``quiet``, which would wait for a dead host twice.
+    """
+    with _no_log(action, False):
+        action._low_level_execute_command("true", sudoable=False)
 
 
 def require_no_log(action: ActionBase) -> None:
