@@ -35,6 +35,8 @@ class ActionModule(ActionBase):
         may_produce = status.get("mode") != Mode.FOLLOWER and (status.get("unit_active") or status.get("height"))
         if not may_produce or has_recent_block(status, interval_s):
             return {**result, **first}
+        if first["earlier"]["read_at"] != status["read_at"]:  # the module has already waited for a silent node
+            return {**result, **first}
         # A new leader of a lazy chain produces its first block after a whole interval.
         lazy_wait_s = min(interval_s, _MAX_LAZY_WAIT_S) if status.get("height") else 0
         waiting = {"grow_by": 1, "grow_timeout": float(arguments.get("grow_timeout", 60)) + lazy_wait_s}

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import ipaddress
 import os
+import time
 import typing as t
 from urllib.parse import urlsplit
 
@@ -61,12 +62,11 @@ def read_client_path(unit: str, execution_url: str | None, run: Runner = _run) -
 
 
 def _read_enabled_proxy(unit: str, proxy: Proxy, run: Runner) -> ProxyStatus:
-    status: ProxyStatus = wait_until(
-        lambda: query_proxy(unit, proxy),
-        lambda seen: bool(seen["error"]) or len(seen["leaders"]) == 1,
-        timeout=_LEADER_TIMEOUT_S,
-        interval=0.3,
-    ).last
+    deadline = time.monotonic() + _LEADER_TIMEOUT_S
+    status = query_proxy(unit, proxy)
+    # Each query waits for a dead member again, so it is repeated only if its result has changed.
+    if not status["error"] and len(status["leaders"]) != 1 and _wait_for_one_leader(unit, proxy, deadline):
+        status = query_proxy(unit, proxy)
     status["moved"] = listeners.list_moved_ports(proxy)
     if not are_rules_loaded(unit, run):
         status["error"] = "its nftables rules are not loaded, so clients reach this host's own node"
@@ -76,6 +76,18 @@ def _read_enabled_proxy(unit: str, proxy: Proxy, run: Runner) -> ProxyStatus:
         except ProxyError as exc:
             status["error"] = exc.message
     return status
+
+
+def _wait_for_one_leader(unit: str, proxy: Proxy, deadline: float) -> bool:
+    try:
+        return wait_until(
+            lambda: read_leader_checks(unit, proxy),
+            lambda checks: len(checks.leaders) == 1,
+            timeout=deadline - time.monotonic(),
+            interval=0.3,
+        ).ok
+    except ProxyError:
+        return True  # the next query reports it
 
 
 def are_rules_loaded(unit: str, run: Runner = _run) -> bool:

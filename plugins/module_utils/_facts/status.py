@@ -412,10 +412,13 @@ def wait_for_blocks(
     """Return the initial status, and the full status after ``grow_by`` more blocks or after the timeout.
 
     The newest block must also be recent, which gives a lagging member time to catch up with the others.
+    A health check always waits for a running node that does not respond. A full reading before that wait would be
+    discarded, and it takes several timeouts if a host is dead.
     """
-    if grow_by == 0:
+    if grow_by == 0 and not (query.health and _should_get_blocks(query.unit)):
         current = collect(query)
         return current, current
+    deadline = clock.monotonic() + timeout
     found, has_responded = query, False
 
     def read_node() -> dict[str, t.Any]:
@@ -428,12 +431,15 @@ def wait_for_blocks(
         return status
 
     first = read_node()
-    goal = (first["height"] or 0) + grow_by
+    if grow_by == 0 and has_responded:
+        current = collect(found)
+        return current, current
+    goal = (first["height"] or 0) + max(grow_by, 1)
 
     def is_caught_up(status: dict[str, t.Any]) -> bool:
         return (status["height"] or 0) >= goal and _has_recent_block(status)
 
-    wait_until(read_node, is_caught_up, timeout=timeout, interval=_POLL_INTERVAL_S, clock=clock)
+    wait_until(read_node, is_caught_up, timeout=deadline - clock.monotonic(), interval=_POLL_INTERVAL_S, clock=clock)
     query = found._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S))
     current = collect(query)
     if current["crashes"] and is_caught_up(current):
@@ -441,6 +447,15 @@ def wait_for_blocks(
         clock.sleep(max(crash_loop.RECOVERED_AFTER_S - (current["unit_since_s"] or 0), 0))
         current = collect(query)
     return first, current
+
+
+def _should_get_blocks(unit: str | None) -> bool:
+    """Return whether a unit runs a node that produces blocks, or gets them through Raft."""
+    try:
+        facts = _read_unit(unit, _run) if unit else None
+    except _EXPECTED_ERRORS:
+        return False  # the full reading reports it
+    return bool(facts and facts["unit_active"] and facts["mode"] != Mode.FOLLOWER)
 
 
 def read_header(node: NodeClient, height: int, status: dict[str, t.Any]) -> dict[str, t.Any]:

@@ -25,7 +25,8 @@ def run(answer: dict[str, t.Any], interval_s: float = 1.0) -> tuple[dict[str, t.
     def execute(**_call: t.Any) -> dict[str, t.Any]:
         assert plugin._task.no_log is True
         raw = {"raw": {"arguments": ["--evnode.da.auth_token=canary"]}}
-        return {"status": {**answer["status"], **raw}, "earlier": {**answer["earlier"], **raw}}
+        earlier = {"read_at": answer["status"]["read_at"], **answer["earlier"], **raw}
+        return {"status": {**answer["status"], **raw}, "earlier": earlier}
 
     plugin._execute_module = mock.Mock(side_effect=execute)
     with mock.patch.object(node_status_info, "Reading") as reading:
@@ -42,10 +43,20 @@ def run(answer: dict[str, t.Any], interval_s: float = 1.0) -> tuple[dict[str, t.
         (node("raft", height=None, unit_active=False), 1, []),
         (node("follower", age_s=50), 1, []),
         (node("raft", height=None), 60, [10]),
+        ({**node("raft", height=None), "earlier": {"read_at": 990.0}}, 60, []),
         (node("single", age_s=50), 1, [11]),
         (node("raft", age_s=500), 60, [70]),
     ],
-    ids=["recent", "idle lazy chain", "stopped", "full node", "no leader", "stalled", "lazy chain after an outage"],
+    ids=[
+        "recent",
+        "idle lazy chain",
+        "stopped",
+        "full node",
+        "exited during the reading",
+        "the module has waited",
+        "stalled",
+        "lazy chain after an outage",
+    ],
 )
 def test_it_waits_only_for_an_overdue_block(answer: dict[str, t.Any], interval_s: float, waits_s: list[int]) -> None:
     result, calls = run(answer, interval_s)
