@@ -1,7 +1,7 @@
 ---
 namespace: evnode
 name: sequencer_ha
-version: 1.4.0
+version: 1.5.0
 readme: README.md
 authors:
   - The evnode.sequencer_ha authors

@@ -7,7 +7,7 @@
 ---
 controller_execution_environments:
   - name: evnode
-    image: evnode-sequencer-ha:1.4.0 # built from execution-environment.yml
+    image: evnode-sequencer-ha:1.5.0 # built from execution-environment.yml
     pull: missing
 
 controller_projects:

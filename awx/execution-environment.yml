@@ -1,4 +1,4 @@
-# ansible-builder build --file awx/execution-environment.yml --tag evnode-sequencer-ha:1.4.0
+# ansible-builder build --file awx/execution-environment.yml --tag evnode-sequencer-ha:1.5.0
 ---
 version: 3
 images:
