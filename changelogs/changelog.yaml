@@ -918,3 +918,169 @@ releases:
       name: member_firewall
       namespace: ''
     release_date: '2027-01-04'
+  1.5.0:
+    changes:
+      bugfixes:
+      - '**With the example** ``monitoring/keepalived.conf``, **the floating address
+        stayed on a member that was cut off**, so all its clients got status 503.
+        The example now checks ``/evnode-proxy-health``. Install ``curl``, update
+        your copy, and delete the drop-in for ``keepalived.service`` that the old
+        example described.'
+      - A failure on one host did not end the stage on the others in the installation
+        of execution clients, in ``resume`` and in ``backup``.
+      - A member's Raft port was open for up to 30 s after a rebuild.
+      - After ``adopt``, the manual's upgrade of the execution client had no effect,
+        and the run did not say so.
+      - After a failed catch-up, the other members still started the handover, and
+        ``repair`` reported a split brain and advised to delete data. The target now
+        rejoins the cluster, and ``repair`` rejoins it after an interruption.
+      - An adopted chain could not be uninstalled, either before or after the undo.
+        The uninstall now works after it.
+      - Corrected result - **a rollback could lose blocks if a blank host and a lost
+        one formed a quorum.** It now has to be forced.
+      - Corrected result - **a rollback could remove committed blocks from reth,**
+        and reported only one. It now aborts, unless it is forced.
+      - Corrected result - **a rollback to a member that had missed an earlier rollback
+        could start a second sequencer,** and a refusal recommended it. Such a rollback
+        is now refused. A forced one is refused if a reachable host knows of another
+        signer.
+      - Corrected result - ``adopt`` **cut off a full node in a neighbouring container,
+        which then accepted transactions that reached no block.** It now refuses until
+        every neighbour uses an address that stays, and prints the changes. A Compose
+        file that it accepted before may need such a change.
+      - Corrected result - ``disk-full`` covered only the block store's disk. It now
+        also covers those of the Raft log, the execution client and the services.
+      - Corrected result - ``restart`` applied an edit of the execution client's unit,
+        drop-ins or environment files to some members only, or to none, and reported
+        success. It now restarts every client that has such an edit.
+      - Corrected result - ``status`` stayed ``healthy`` after a DA node had lost
+        its history, and self-repair restarted members for it. The cluster is now
+        ``degraded``, with the reason ``da-history-lost``.
+      - Corrected result - a host with a full disk or without Python was reported
+        as lost. The message now has the cause.
+      - Corrected result - a member with a new address could not rejoin. ``status``
+        now reports ``address-changed``, and ``migrate`` creates the new cluster.
+      - Corrected result - a rollback did not report that it had left the DA-included
+        height frozen, unless the freeze was minutes old.
+      - Corrected result - a service that could not write its state looked healthy.
+        It now reports a failed duty.
+      - Corrected result - for a sequencer in a container, ``status`` reported the
+        state of a full node that publishes the same RPC port number.
+      - Corrected result - the forwards of ``adopt`` took ports that other containers
+        publish, so those containers did not start after a reboot. Run ``adopt`` again
+        to remove them. A forward that does not start is now an error.
+      - The Compose lines of ``adopt`` mixed several projects, which broke ``docker
+        compose up``. Each project now gets its own block.
+      - The ``ssh_args`` in the checkout's ``ansible.cfg`` and in ``docs/start/install.md``
+        had dropped Ansible's default ``-C``, which doubled the upload of a migration.
+        If you have copied that line, add ``-C`` to it.
+      - The catch-up before a rollback stopped the chain if the quorum needed the
+        target.
+      - The plan named port 9311 even if no proxy was going to be installed.
+      - The preview of a rollback reported the members in ``evnode_rollback_lost``
+        as missing from the inventory, and advised adding them again. In a later cluster,
+        it also printed their Raft IDs instead of their names.
+      - With HAProxy 2.2, a refused WebSocket upgrade at port 9311 sent later calls
+        on that connection to the WebSocket port. Run ``repair``.
+      - '``adopt`` refused a binary that ``patchelf`` had changed, because it took
+        it for a static one.'
+      - '``monitoring/haproxy.cfg`` promised status 503 during a leader change, but
+        also closes open requests without a status. Its comment now says that such
+        a request may have been accepted.'
+      - '``repair`` started a node whose disk was full, and could not start one if
+        only the disk of its own records was.'
+      minor_changes:
+      - A forced rollback saves the transactions of the blocks that it removes from
+        reth, and prints their heights.
+      - A member's ``journal.jsonl`` is rotated at 4 MiB.
+      - A printed command names what must happen first, such as the end of a halt
+        or the return of a host.
+      - A rebuilt member gets the execution client's binary together with its data.
+      - A refused rollback prints the command of one that loses no block, if there
+        is one. It no longer suggests ``evnode_rollback_trust`` for a member that
+        is down.
+      - After ``adopt`` and its undo, the run waits up to 90 s for the earlier P2P
+        peers, and reports a missing one (``peer-missing``).
+      - New example ``monitoring/haproxy-sticky.cfg``, a sticky load balancer in front
+        of the members' client proxies.
+      - Self-repair restarts a member's node before it runs out of memory. Run ``repair``
+        to update the services.
+      - The client proxy's configuration gives the backends ``leader``, ``websockets``
+        and ``last-leader`` the IDs that its state file has. Routing does not change.
+        The next run of the stage ``clients`` reloads each proxy once, which closes
+        WebSockets. ``docs/design/clients.md`` describes every backend.
+      - The example inventory marks the lines to set, among them the execution client's
+        unit, and sets ``evnode_copy_port``. Existing inventories need no change.
+      - The internal module ``member`` no longer accepts the states of ``member_binary``,
+        ``member_files`` and ``member_firewall``. No playbook or role used them there.
+      - The manual explains what a high RTT between members costs, and defines "published",
+        "abandoned block" and "orphaned block".
+      - The manual has a walkthrough from a Compose stack with reth to a cluster.
+        Its task pages are numbered procedures, and their rare cases are in the reference.
+      - The metric ``evnode_ha_disk_available_bytes`` and the alert ``EvnodeDiskFilling``
+        warn a day before a disk is full. Run ``repair``, and reload Prometheus.
+      - The plan and the migration report if no member will serve clients, and print
+        the setting that changes it (``no-client-address``).
+      - The plan, the migration and ``status`` name each connected full node that
+        has only one member as its peer (``full-node-one-peer``). The manual has a
+        Compose override for the full nodes of ev-toolbox.
+      - '``da_info`` has the option ``inclusion_timeout``.'
+      - '``monitoring/haproxy.cfg`` and the manual''s nginx block now fit an EVM chain
+        as they are. The first serves ports 8545 and 8546. The second uses port 9311,
+        and no longer closes a WebSocket after 60 s without a message.'
+      - '``restart -e evnode_execution_program=FILE`` upgrades reth or geth, also
+        in an adopted image. It tests the binary first, and reverts a member that
+        fails. The AWX template "evnode: upgrade" takes either URL, or both.'
+      - '``restart`` and ``repair`` start a stopped execution client that ``evnode_execution_service``
+        names.'
+      - '``status`` and ``repair`` wait only once for a host that drops packets, so
+        ``repair`` restarts a stopped chain sooner. The checkout''s ``ansible.cfg``
+        no longer sets ``retries``, like the one in the manual.'
+      - '``status`` has notices for an execution client that needs a restart, and
+        for clients with different versions.'
+      - '``status`` has the notice ``memory-low``.'
+      release_summary: 'This release is for EVM chains from Docker Compose that run
+        for months without an operator. Self-repair restarts a member before it runs
+
+        out of memory, ``restart`` upgrades reth, and the manual has a walkthrough.
+
+
+        **Upgrade soon:** with 1.4.0, the followers can run out of memory together,
+        a rollback can start a second sequencer or lose blocks, and
+
+        ``adopt`` can cut off a full node.
+
+
+        1. Install this version.
+
+        2. Run ``repair``. It updates the services, and reloads each client proxy
+        once, which closes WebSockets.
+
+        3. If you have run ``adopt`` with Docker, run ``adopt`` again. Then send a
+        transaction to each full node on that host.
+
+        4. If you use the example ``keepalived.conf``, update your copy.
+
+        5. Load the alert rules and the dashboard again. In AWX, also load ``awx/controller.yml``
+        again.
+
+        6. If you have copied ``ssh_args`` from the manual, add ``-C`` to it.
+
+        7. Check your scripts against the entries that begin with "Corrected result",
+        which can change what scripts see.
+
+
+        ``docs/operate/upgrade-collection.md`` has all steps.'
+    fragments:
+    - 1.5.0.yml
+    - advice.yml
+    - compose-neighbours.yml
+    - dead-host.yml
+    - front-ends.yml
+    - member-states.yml
+    - proxy-backend-ids.yml
+    - rollback-lost.yml
+    - ssh-compression.yml
+    - task-pages.yml
+    - unattended.yml
+    release_date: '2027-01-05'
