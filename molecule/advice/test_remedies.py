@@ -45,6 +45,8 @@ def test_a_full_root_disk_is_not_a_lost_host(cluster: Settings, controller: Cont
     assert "No space left on device" in status.reasons()["disk-full", "node-3"]
     assert "No space left on device" in refused.text and refused.code != 0, refused.tail()
     assert "lost" not in status.outcome.text.partition("WARNING")[2] + refused.text
+    # Or the service would report its failed write for ten more minutes.
+    machine.execute(cluster.hosts[2], ["systemctl", "restart", f"evnode-watch-{cluster.layout.unit}"])
     stopped = operator.run(controller, "status", "--tags", "status")
     if operator.list_commands(stopped, "run "):
         operator.follow(controller, stopped, "run ")

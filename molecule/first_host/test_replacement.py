@@ -5,6 +5,8 @@
 
 from __future__ import annotations
 
+import time
+
 import pytest
 import yaml
 
@@ -51,6 +53,7 @@ def test_repair_restores_the_quorum(lab: Settings, controller: Controller, survi
         machine.execute(host, ["systemctl", "stop", unit])
     files = f"/etc/systemd/system/{unit}.service"
     machine.execute(survivors[1], ["sh", "-ec", f"rm {files}; systemctl daemon-reload"])
+    time.sleep(5)  # a block that is younger than two intervals counts as block production
     assert controller.run_status().health["state"] == "down"
 
     repaired = controller.run_tags("repair").text
