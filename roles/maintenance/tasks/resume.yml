@@ -50,3 +50,8 @@
         fail_msg: "The maintenance of {{ evnode_maintenance }} has ended, but its node has not rejoined the cluster."
         quiet: true
       when: inventory_hostname == evnode_maintenance
+
+    - name: Let the member's execution client reconnect
+      ansible.builtin.import_tasks:
+        file: peers.yml
+      when: inventory_hostname == evnode_maintenance

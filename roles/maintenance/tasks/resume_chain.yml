@@ -158,3 +158,8 @@
       ansible.builtin.include_tasks:
         file: polling.yml
       when: evnode_da_polling | bool and inventory_hostname in maintenance_plan.upgrade[:1]
+
+    - name: Let the execution clients reconnect
+      ansible.builtin.import_tasks:
+        file: peers.yml
+      when: maintenance_is_resumed
