@@ -233,4 +233,7 @@ def list_own_units(host: Host) -> list[str]:
     """Return the loaded units and the unit files of the collection on a host."""
     loaded = sh(host, "systemctl list-units --all --plain --no-legend --state=loaded 'evnode-*' 'ev-node*'")
     files = sh(host, "find /etc/systemd/system -name 'evnode-*' -o -name 'ev-node*'")
-    return [*loaded.splitlines(), *files.splitlines()]
+    # A timer's service is "activating" for a moment, which also changes the width of the columns.
+    rows = (line.split() for line in loaded.splitlines())
+    units = [f"{name} (active)" if state == "active" else name for name, _load, state, *_rest in rows]
+    return [*units, *files.splitlines()]
