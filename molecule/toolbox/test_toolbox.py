@@ -18,13 +18,14 @@ import pytest
 import yaml
 
 from lab import chain, execution, fleet, machine, network
-from lab.settings import CHECKOUT, Host, Settings
+from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import front_ends, operator, toolbox
+from lab.testkit import front_ends, manual, operator, toolbox
 from lab.testkit.client_upgrade import EXITS_AT_ONCE, Clients, write_build
 from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller, Outcome
 from lab.testkit.toolbox.wallet import Wallet, call
 
+PAGE = "docs/migrate/docker.md"
 HOSTS = 3
 CHAIN = False
 PACKAGES = toolbox.PACKAGES
@@ -68,8 +69,7 @@ def read_peer_flags(controller: Controller) -> tuple[str, str]:
 
 
 def write_manual_override(host: Host, peers: str, enodes: str, *, reconnects: bool = True) -> None:
-    manual = (CHECKOUT / "docs" / "migrate" / "full-nodes.md").read_text(encoding="utf-8")
-    (text,) = re.findall(r"```yaml\n(.*?)```", manual, re.DOTALL)
+    (text,) = (block.text for block in manual.read_blocks("docs/migrate/full-nodes.md", "yaml"))
     genesis = execution.call_rpc(host, "eth_getBlockByNumber", "0x0", False, at=("127.0.0.1", toolbox.MEMBER_ETH_PORT))
     text = text.replace("ENODES", enodes).replace("PEERS", peers).replace("GENESIS_HASH", genesis["hash"])
     machine.execute(
@@ -125,9 +125,8 @@ def test_one_refusal_has_every_change(lab: Settings, controller: Controller, wal
     host = lab.hosts[0]
     refused = operator.run(controller, "adopt-refused", "--tags", "adopt")
     assert refused.code != 0 and toolbox.list_own_units(host) == []
-    manual = (CHECKOUT / "docs" / "migrate" / "docker.md").read_text(encoding="utf-8")
-    (shown,) = re.findall(r"```text\n(.*?)```", manual, re.DOTALL)
-    assert " ".join(shown.split()) in refused.text
+    shown, _undo = manual.read_blocks(PAGE, "text")
+    assert " ".join(shown.text.split()) in refused.text
     edited = operator.edit_compose_files(host, refused, operator.BEFORE_MOVE)
     assert {path.split("/")[-2] for path in edited} == {*toolbox.PROJECTS}, refused.tail(150)
     assert wallet.list_lost() == []
@@ -226,7 +225,7 @@ def test_the_printed_setting_lets_members_serve_clients(lab: Settings, controlle
     setting = re.search(r"add '(evnode_proxy_ports: .*?)' to the inventory", log.read_text(encoding="utf-8"))
     assert setting
     add_settings(controller, setting[1])
-    wait_for("a healthy cluster", lambda: describe_health(controller), timeout=toolbox.TIMEOUT_S, interval=5)
+    operator.wait_until_healthy(controller, toolbox.TIMEOUT_S)
     succeed(controller, "clients", "--tags", "clients")
     follower = next(host for host in lab.hosts if host != toolbox.wait_for_leader(lab.hosts))
     front_ends.start_on_host(follower, front_ends.PROXY_PORT)
@@ -262,11 +261,6 @@ def test_a_new_binary_reaches_every_adopted_client(lab: Settings, controller: Co
     assert wallet.list_lost() == []
 
 
-def describe_health(controller: Controller) -> str | None:
-    health = controller.run_status().health
-    return None if health["state"] == "healthy" else health["summary"]
-
-
 def test_leaving_restores_the_projects(lab: Settings, controller: Controller, wallet: Wallet, note: Note) -> None:
     host = lab.hosts[0]
     succeed(controller, "rollback", "--tags", "rollback")
@@ -274,7 +268,8 @@ def test_leaving_restores_the_projects(lab: Settings, controller: Controller, wa
     remove, undo, uninstall = operator.list_commands(refused, r"\d\. ")
     assert operator.list_commands(succeed(controller, "remove", *remove), "adoption, run ") == [undo]
     undone = succeed(controller, "undo", *undo)
-    assert "Health: healthy" in undone.text, undone.tail()
+    (shown,) = manual.read_blocks(f"{PAGE}#undo", "text")
+    assert manual.list_missing(shown.text, undone.text) == [], undone.tail()
     assert operator.list_commands(undone, "To remove them, run ") == [uninstall]
     assert operator.edit_compose_files(host, undone, operator.AFTER_UNDO)
     units = toolbox.list_own_units(host)
