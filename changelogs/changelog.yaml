@@ -989,6 +989,8 @@ releases:
         a request may have been accepted.'
       - '``repair`` started a node whose disk was full, and could not start one if
         only the disk of its own records was.'
+      - '``resume`` ended ``degraded`` if the execution client had just been restarted.
+        It now waits up to 90 s for the client''s peers.'
       minor_changes:
       - A forced rollback saves the transactions of the blocks that it removes from
         reth, and prints their heights.
@@ -1079,6 +1081,7 @@ releases:
     - front-ends.yml
     - member-states.yml
     - proxy-backend-ids.yml
+    - resume-peers.yml
     - rollback-lost.yml
     - ssh-compression.yml
     - task-pages.yml
