@@ -44,6 +44,13 @@ class Cluster:
         self.send_transactions("node-1")
         self.wait_for_metadata("node-1", "d", 1)
 
+    def add_light_nodes(self) -> None:
+        """Give each member its own light node, with a token and a funded account."""
+        for host in self.lab.hosts:
+            self.devnet.add_light_node(host.name)
+            self.devnet.fund(host.name)
+            self.override(host.name, "da.auth_token", self.new_token(host.name))
+
     def new_token(self, da_node: str, permission: str = "write") -> str:
         self.tokens.add(token := self.devnet.new_token(da_node, permission))
         return token

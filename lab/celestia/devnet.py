@@ -9,9 +9,10 @@ runs in one of the lab's namespaces, which have no route out. `python -m lab dow
 
 from __future__ import annotations
 
+import contextlib
 import json
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from lab import processes
@@ -46,8 +47,7 @@ class Devnet:
         commands = f"address add {self._address}/24 dev switch\nlink set lo up\n"
         run(["ip", "-n", self._lab.switch_netns, "-batch", "-"], stdin=commands)
         self._write_genesis(funded=self._init_node(BRIDGE))
-        self._start(_VALIDATOR, ["start", "--grpc.enable", f"--grpc.address={self._address}:9090"])
-        self._wait(_VALIDATOR, self._record_first_block)
+        self._start_validator()
         self.start_node(BRIDGE)
 
     def add_light_node(self, node: str, *, first_height: int | None = None) -> None:
@@ -80,6 +80,19 @@ class Devnet:
 
     def stop(self, node: str, *, kills: bool = False) -> None:
         processes.terminate(self._record(node), soft=0 if kills else 10)
+
+    @contextlib.contextmanager
+    def halt(self) -> Iterator[None]:
+        """Stop the validator for this context. The DA nodes keep running, and get no new blocks."""
+        self.stop(_VALIDATOR)
+        try:
+            yield
+        finally:
+            self._start_validator()
+
+    def _start_validator(self) -> None:
+        self._start(_VALIDATOR, ["start", "--grpc.enable", f"--grpc.address={self._address}:9090"])
+        self._wait(_VALIDATOR, self._record_first_block)
 
     def _write_genesis(self, funded: str) -> None:
         keyring = "--keyring-backend=test"

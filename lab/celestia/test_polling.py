@@ -36,10 +36,7 @@ def print_repairs(cluster: Cluster) -> None:
 
 
 def test_every_member_polls_and_prunes_after_a_migration(cluster: Cluster) -> None:
-    for member in MEMBERS:
-        cluster.devnet.add_light_node(member)
-        cluster.devnet.fund(member)
-        cluster.override(member, "da.auth_token", cluster.new_token(member))
+    cluster.add_light_nodes()
     cluster.start_sequencer("node-1", PRUNING)
     # With a retention that preflight accepts, the first block would be pruned after most of an hour.
     cluster.run("migrate", "--skip-tags", "preflight")
