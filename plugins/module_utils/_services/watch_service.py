@@ -97,6 +97,8 @@ def build_spec(member: Member, *, user: str | None = None) -> install.ServiceSpe
         ("RuntimeDirectory", service_name(WATCH, member.unit)),
         ("RestartSec", "2"),
         ("MemoryMax", "256M"),
+        # Each scrape starts threads. glibc spreads them over its arenas, and every arena keeps the memory of a scrape.
+        ("Environment", "MALLOC_ARENA_MAX=1"),
     ]
     description = f"Failover and health monitor for {member.unit}"
     unit = install.render_daemon_unit(description, service, json.dumps(config), settings)

@@ -8,10 +8,12 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
 import typing as t
+from pathlib import Path
 
 import pytest
 
@@ -77,6 +79,23 @@ def test_the_zipapp_serves_http(host: FakeHost, monkeypatch: pytest.MonkeyPatch)
             watch_service.wait_for_http(host.member, host, SYSTEM_CLOCK)
         finally:
             process.kill()
+
+
+def test_the_threads_share_one_malloc_arena(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
+    """glibc reserves 64 MiB of address space for each further arena."""
+    monkeypatch.setattr(watch_service, "_START_TIMEOUT_S", 300)
+    host.install()
+    variables = dict(re.findall(r"^Environment=(\w+)=(.*)$", host.path("watch").read_text(), re.MULTILINE))
+    config = {"listen": "127.0.0.1", "port": use_free_port(host), "rpc_address": ":1", "raft_address": ":1"}
+    command = [sys.executable, "-I", host.path("watch", "pyz"), json.dumps(config)]
+    with subprocess.Popen(command, env={**os.environ, **variables}) as process:
+        try:
+            watch_service.wait_for_http(host.member, host, SYSTEM_CLOCK)
+            maps = Path(f"/proc/{process.pid}/maps").read_text(encoding="utf-8")
+        finally:
+            process.kill()
+    reserved = [int(end, 16) - int(start, 16) for start, end in re.findall(r"^(\w+)-(\w+) ---p", maps, re.MULTILINE)]
+    assert max(reserved) < 32 << 20
 
 
 def test_a_service_that_does_not_respond_is_an_error_in_every_run(host: FakeHost, fake_clock: FakeClock) -> None:
