@@ -393,6 +393,7 @@ preflight-matrix: standin ## plant one fault at a time and check what preflight 
 celestia: export LAB_NAME := $(call own-lab,celestia)
 celestia: export LAB_HOSTS := 3
 celestia: export LAB_VOLATILE := 1
+celestia: export LAB_PACKAGES := haproxy
 celestia: $(VENV)/.ready ## test against a private Celestia network; S="PYTEST ARGUMENTS" [EVNODE_BINARY=…]
 	$(GO) -C lab/celestia build -ldflags='-s -w' -o ../../build/celestia/ github.com/celestiaorg/celestia-node/cmd/celestia ./validator
 	trap '$(LAB) down' EXIT
