@@ -8,8 +8,6 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterator
 
-import pytest
-
 from lab import machine
 from lab.celestia.cluster import Cluster
 from lab.celestia.devnet import BRIDGE
@@ -55,18 +53,27 @@ def test_a_chain_with_a_pending_limit_is_migrated(cluster: Cluster) -> None:
     cluster.traffic.close()
 
 
-@pytest.mark.parametrize("outage", ["validator", "bridge node"])
-def test_the_leader_keeps_its_clients_while_no_member_can_publish(cluster: Cluster, outage: str) -> None:
+def test_the_leader_keeps_its_clients_while_no_member_can_publish(cluster: Cluster) -> None:
     leader = power.wait_for_leader(cluster.lab)
     term, since = raft_access.read_term(cluster.lab), read_time(leader)
     with Stream(cluster.lab) as stream:
-        with cluster.devnet.halt() if outage == "validator" else stop_node(cluster, BRIDGE):
+        with cluster.devnet.halt():
             wait_for_log(cluster, leader, "It stays the leader", since)
             reasons = cluster.status()["reasons"]
             paused_at = history.height(cluster.lab, leader) or 0
         history.wait_for_height(cluster.lab, paused_at + PENDING_LIMIT, timeout=TIMEOUT_S)
     findings = [(each["id"], each["member"]) for each in reasons if each["severity"] != "notice"]
     assert findings == [("production-paused", leader.name)], reasons
+    assert (raft_access.read_term(cluster.lab), stream.errors()) == (term, [])
+
+
+def test_the_chain_does_not_pause_while_the_bridge_node_is_down(cluster: Cluster) -> None:
+    """A light node reads from the bridge node, but submits to the validator."""
+    leader = power.wait_for_leader(cluster.lab)
+    term = raft_access.read_term(cluster.lab)
+    with Stream(cluster.lab) as stream, stop_node(cluster, BRIDGE):
+        stopped_at = history.height(cluster.lab, leader) or 0
+        history.wait_for_height(cluster.lab, stopped_at + 2 * PENDING_LIMIT, timeout=TIMEOUT_S)
     assert (raft_access.read_term(cluster.lab), stream.errors()) == (term, [])
 
 
