@@ -70,18 +70,7 @@ def test_the_service_knows_whether_the_chain_is_lazy(host: FakeHost, longest_int
     assert host.read_config("watch")["waits_for_block"] is not is_lazy
 
 
-def test_the_zipapp_serves_http(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(watch_service, "_START_TIMEOUT_S", 300)
-    host.install()
-    config = {"listen": "127.0.0.1", "port": use_free_port(host), "rpc_address": ":1", "raft_address": ":1"}
-    with subprocess.Popen([sys.executable, "-I", host.path("watch", "pyz"), json.dumps(config)]) as process:
-        try:
-            watch_service.wait_for_http(host.member, host, SYSTEM_CLOCK)
-        finally:
-            process.kill()
-
-
-def test_the_threads_share_one_malloc_arena(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_zipapp_serves_http_with_one_malloc_arena(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
     """glibc reserves 64 MiB of address space for each further arena."""
     monkeypatch.setattr(watch_service, "_START_TIMEOUT_S", 300)
     host.install()
