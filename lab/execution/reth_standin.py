@@ -11,6 +11,7 @@ It is enough to test how `adopt` moves such a client. For reth's behavior, set R
 
 from __future__ import annotations
 
+import collections
 import contextlib
 import importlib
 import os
@@ -22,6 +23,7 @@ import subprocess
 import sys
 import threading
 import time
+from http.client import HTTPException
 from http.server import ThreadingHTTPServer
 from typing import Any
 
@@ -29,6 +31,7 @@ _GETH = "/usr/bin/geth"
 _ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
 """Internal ports of geth, which only this wrapper connects to."""
 _START_TIMEOUT_S = 300
+_REMEMBERED_TRANSACTIONS = 1000
 _accepts_transactions = threading.Event()
 
 
@@ -76,8 +79,11 @@ def admit_peers_after_a_block(eth: Any) -> None:
         _accepts_transactions.set()
 
 
-def restore_pool(eth: Any, path: str) -> None:
-    """Wait for geth, and give it the saved pool. reth does that before it serves requests, and geth only later."""
+def restore_pool(eth: Any, path: str) -> list[str]:
+    """Wait for geth, give it the saved pool, and return that pool.
+
+    reth restores its pool before it serves requests, and geth only later.
+    """
     deadline = time.monotonic() + _START_TIMEOUT_S
     while True:
         try:
@@ -88,8 +94,11 @@ def restore_pool(eth: Any, path: str) -> None:
                 raise
             time.sleep(0.05)
     with contextlib.suppress(FileNotFoundError), open(path, encoding="ascii") as file:
-        eth.call_each("eth_sendRawTransaction", [[raw] for raw in file.read().split()])
+        saved = file.read().split()
+        eth.call_each("eth_sendRawTransaction", [[raw] for raw in saved])
         os.remove(path)
+        return saved
+    return []
 
 
 def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
@@ -98,7 +107,7 @@ def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
     eth, engine = proxy.Geth(_ETH_PORT), proxy.Geth(_ENGINE_PORT)
     api = proxy.Translator(eth, engine)
     translate, pool = api.handle, f"{options['datadir']}/pool"
-    restore_pool(eth, pool)
+    accepted = collections.deque(restore_pool(eth, pool), _REMEMBERED_TRANSACTIONS)
     if "debug.startup-sync-state-idle" in options:
         threading.Thread(target=admit_peers_after_a_block, args=(eth,), daemon=True).start()
     else:
@@ -106,11 +115,18 @@ def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
     # Held for good at SIGTERM, so that no transaction is accepted after the pool is saved.
     intake = threading.Lock()
 
+    def read_pool() -> list[str]:
+        """systemd signals geth together with this process, so geth may no longer return its pool, or only a part."""
+        transactions = list(accepted)  # the next geth refuses those that are in a block
+        with contextlib.suppress(OSError, HTTPException, proxy.RpcFault):
+            transactions += translate("txpoolExt_getTxs", [], {})
+        return list(dict.fromkeys(transactions))
+
     def stop(*_signal: object) -> None:
         try:
             if intake.acquire(timeout=5):
                 with open(pool, "w", encoding="ascii") as file:
-                    file.write("\n".join(translate("txpoolExt_getTxs", [], {})))
+                    file.write("\n".join(read_pool()))
         finally:
             geth.terminate()
 
@@ -119,7 +135,9 @@ def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
     def handle(method: str, params: list[Any], headers: dict[str, str]) -> Any:
         if method == "eth_sendRawTransaction":
             with intake:
-                return eth.call(method, *params)
+                transaction_hash = eth.call(method, *params)
+                accepted.append(params[0])
+                return transaction_hash
         if method != "admin_nodeInfo":
             return translate(method, params, headers)
         info = eth.call(method)
