@@ -969,6 +969,9 @@ releases:
       - Corrected result - the forwards of ``adopt`` took ports that other containers
         publish, so those containers did not start after a reboot. Run ``adopt`` again
         to remove them. A forward that does not start is now an error.
+      - Corrected result - the plan of ``adopt``'s undo did not say that the execution
+        client is restarted and its data directory moved. For such a chain, the plan
+        has a new fingerprint.
       - The Compose lines of ``adopt`` mixed several projects, which broke ``docker
         compose up``. Each project now gets its own block.
       - The ``ssh_args`` in the checkout's ``ansible.cfg`` and in ``docs/start/install.md``

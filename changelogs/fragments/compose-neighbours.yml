@@ -22,3 +22,6 @@ bugfixes:
     ``adopt`` refused a binary that ``patchelf`` had changed, because it took it for a static one.
   - >-
     Corrected result - for a sequencer in a container, ``status`` reported the state of a full node that publishes the same RPC port number.
+  - >-
+    Corrected result - the plan of ``adopt``'s undo did not say that the execution client is restarted and its data directory moved.
+    For such a chain, the plan has a new fingerprint.

@@ -77,7 +77,12 @@ class Sequencer:
         with Sender(self.host) as sender:
             outcome = self.run(name, *arguments)
         assert sender.sent
-        wait_for("all transactions", lambda: str(sender.check_inclusion(self.host).missing or "") or None, timeout=60)
+
+        def find_missing() -> str | None:
+            missing = sender.check_inclusion(self.host).missing
+            return f"{len(missing)} of {len(sender.sent)} are missing, first {missing[0]}" if missing else None
+
+        wait_for("all transactions", find_missing, timeout=60)
         # Each transaction has its own nonce, so none can be included twice. An extra one would raise the next nonce.
         assert sender.check_inclusion(self.host).nonce == sender.sent[-1].nonce + 1
         return outcome
@@ -174,6 +179,7 @@ class Sequencer:
 
     def undo(self) -> None:
         """Undo the adoption, so that the sequencer runs as it did before it had a unit."""
-        self.run_with_traffic("undo", *UNDO)
+        outcome = self.run_with_traffic("undo", *UNDO)
+        assert (f"{self.lab.layout.unit}-client.service" in outcome.text) == self.has_client, outcome.tail()
         assert not self.is_in_unit()
         self.wait_for_one_producer()

@@ -52,6 +52,13 @@ def read(unit: str, *, with_node: bool = True, run: Runner = _run) -> dict[str, 
     if adoption:
         facts["adoption"].update(old=adoption.old.name, before=adoption.home.before, after=adoption.home.after)
         facts["adoption"].update(compose=adoption.compose, compose_undo=compose.list_undo_lines(adoption))
+        if client := adoption.client:
+            facts["adoption"]["client"] = {
+                "units": [each.service for each in client.components],
+                "old": [each.old.name for each in client.components],
+                "before": client.home.before,
+                "after": client.home.after,
+            }
         if adoption.phase in (ADOPTED, RETURNED):
             facts["adoption"]["compose_problem"] = compose.find_problem(adoption, run=run)
         facts["adoption"]["has_remains"] = os.path.isdir(join(CONFIG_DIR, unit))

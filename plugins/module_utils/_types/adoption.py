@@ -23,6 +23,18 @@ class Adoption(t.TypedDict):
     after: str
 
 
+class AdoptedClient(t.TypedDict):
+    """An execution client that moved too. ``before`` and ``after``: the paths of its data directory.
+
+    ``units`` and ``old`` name the client and its sidecars, as units and as containers.
+    """
+
+    units: t.Sequence[str]
+    old: t.Sequence[str]
+    before: str
+    after: str
+
+
 class Adopted(Adoption, total=False):
     """``compose_problem``: what is wrong with ``docker compose up``.
 
@@ -34,6 +46,7 @@ class Adopted(Adoption, total=False):
     compose: t.Sequence[str]
     compose_undo: t.Sequence[str]
     has_remains: bool
+    client: AdoptedClient
 
 
 class Listener(t.TypedDict):

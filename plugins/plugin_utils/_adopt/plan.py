@@ -24,7 +24,7 @@ from ...module_utils._system.errors import HaError, printable
 from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.unit_file import UnitFileError
 from ...module_utils._system.unit_writer import Command, Units, Variable, Words
-from ...module_utils._types.adoption import Adopted, AdoptFacts, MoveEnd
+from ...module_utils._types.adoption import Adopted, AdoptedClient, AdoptFacts, MoveEnd
 from ...module_utils._types.strays import Container, Origin
 from .._config import effective as _effective
 from .._config import node_yaml as _node_yaml
@@ -115,9 +115,19 @@ def _plan_undo(adoption: Adopted | None, unit: str) -> Plan:
     steps = [
         f"Stop {unit} right after a block, and remove it.",
         f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
+        *([_describe_client_undo(adoption["client"])] if "client" in adoption else []),
         f"Start {adoption['old']} again.",
     ]
     return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps), compose=compose)
+
+
+def _describe_client_undo(client: AdoptedClient) -> str:
+    before, after = client["before"], client["after"]
+    data = f"leave its data in {after}" if before == after else f"rename its data directory {after} back to {before}"
+    return (
+        f"While the node is stopped: stop and remove {', '.join(client['units'])}, {data}, "
+        f"start {', '.join(client['old'])}, and wait until the execution client responds."
+    )
 
 
 def describe_next_step(adoption: Adopted | None, state: str) -> list[str]:

@@ -344,3 +344,25 @@ def test_a_colon_in_the_data_directory_mounts_no_other_directory() -> None:
     read = facts(needs_libraries=True, has_own_disk=True, data_on_host="/mnt/reth/link:/data")
     with pytest.raises(adopt_client.ClientStaysError, match="contains a colon"):
         plan_client(read)
+
+
+@pytest.mark.parametrize(
+    ("before", "data"),
+    [
+        ("/srv/volume", "rename its data directory /srv/reth back to /srv/volume"),
+        ("/srv/reth", "leave its data in /srv/reth"),
+    ],
+)
+def test_the_plan_of_the_undo_has_the_client_and_its_sidecars(before: str, data: str) -> None:
+    client = {
+        "units": ["ev-node-client.service", "ev-node-client-shim.service"],
+        "old": ["container chain-reth-1", "container chain-shim-1"],
+        "before": before,
+        "after": "/srv/reth",
+    }
+    adoption = {"phase": "adopted", "old": "container chain-node-1", "before": "/a", "after": "/b", "client": client}
+    assert _adopt.plan({"adoption": adoption}, TARGET, "returned").steps[-2:] == [
+        "While the node is stopped: stop and remove ev-node-client.service, ev-node-client-shim.service, "
+        f"{data}, start container chain-reth-1, container chain-shim-1, and wait until the execution client responds.",
+        "Start container chain-node-1 again.",
+    ]
