@@ -26,8 +26,9 @@ _Blocks = list[tuple[int, str]]
 @contextlib.contextmanager
 def drop_blocks(lab: Settings, leader: Host) -> Iterator[None]:
     """Enter once the leader has executed a block that it cannot replicate. Any partition of it heals at the end."""
+    port = lab.layout.ports["raft"]  # each new cluster takes the other of two ports
     # A leader checks its quorum before each block, so at first only the block itself must get lost.
-    rule = f"tcp dport {lab.layout.ports['raft']} meta length > {_MAX_HEARTBEAT_BYTES} counter drop"
+    rule = f"tcp dport {port}-{port + 1} meta length > {_MAX_HEARTBEAT_BYTES} counter drop"
     table = f"table inet abandon {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}"
     machine.execute(leader, ["nft", "-f", "-"], stdin=table)
 
