@@ -106,7 +106,7 @@ class Sequencer:
             machine.execute(self.host, ["systemctl", "start", client])
             execution.wait_until_ready(self.host)
         machine.execute(self.host, ["systemctl", "start", self.unit])
-        wait_for("the node", lambda: "no answer" if history.height(self.lab, self.host) is None else None, timeout=60)
+        self._wait_for_response()
         seconds = time.monotonic() - begin
         self.wait_for_progress()
         return seconds
@@ -119,12 +119,25 @@ class Sequencer:
 
     def wait_for_progress(self) -> None:
         """Wait for two more blocks on top of the known ones."""
-        tip = max(history.height(self.lab, self.host) or 0, len(self.blocks)) + 2
+        # A node that starts before its client responds briefly, and exits. So its old blocks prove nothing.
+        tip = max(self._wait_for_response(), len(self.blocks)) + 2
         history.wait_for_height(self.lab, tip, [self.host])
         blocks = history.blocks(self.lab, self.host, 1, tip)
         assert blocks[: len(self.blocks)] == self.blocks
         assert history.disagreements(self.lab, 1, tip, [self.host]) == []
         self.blocks = blocks
+
+    def _wait_for_response(self) -> int:
+        """Wait until the node responds, and return its height."""
+        height: int | None = None
+
+        def find_silence() -> str | None:
+            nonlocal height
+            height = history.height(self.lab, self.host)
+            return "no response" if height is None else None
+
+        wait_for("the node", find_silence, timeout=60)
+        return height or 0
 
     def is_in_unit(self) -> bool:
         state = machine.execute(self.host, ["systemctl", "is-active", self.unit], check=False)
