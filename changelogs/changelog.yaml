@@ -972,6 +972,8 @@ releases:
       - Corrected result - the plan of ``adopt``'s undo did not say that the execution
         client is restarted and its data directory moved. For such a chain, the plan
         has a new fingerprint.
+      - If the new leader did not respond, ``lead`` failed with Ansible's "Conditionals
+        must have a boolean result", or blamed an election. It now names the cause.
       - The Compose lines of ``adopt`` mixed several projects, which broke ``docker
         compose up``. Each project now gets its own block.
       - The ``ssh_args`` in the checkout's ``ansible.cfg`` and in ``docs/start/install.md``
@@ -1082,6 +1084,7 @@ releases:
     - compose-neighbours.yml
     - dead-host.yml
     - front-ends.yml
+    - lead-no-response.yml
     - member-states.yml
     - proxy-backend-ids.yml
     - resume-peers.yml

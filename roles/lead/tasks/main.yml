@@ -46,9 +46,14 @@
 - name: Check that the requested member is the leader
   ansible.builtin.assert:
     that:
-      - lead_asked.status.leader
+      - lead_asked.status.leader is true
     fail_msg: >-
+      {% if lead_asked.status.leader is none -%}
+      {{ lead_decision.successor }} does not respond after the leadership transfer. Check its log with 'journalctl -u {{ evnode_unit }}'.
+      When it is in sync, run the same command again.
+      {%- else -%}
       Another member won the election instead of {{ lead_decision.successor }}. Block production continues. Run the same
       command again.
+      {%- endif %}
     success_msg: "{{ lead_decision.successor }} is the leader."
   when: inventory_hostname == lead_decision.successor and not ansible_check_mode

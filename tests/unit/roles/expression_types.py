@@ -21,6 +21,7 @@ from tests.unit.plugins.typed_facts import alternatives, fields
 Kinds = list[t.Any]
 HOST = object()
 """The variables of a host."""
+_OPTIONAL_BOOL = object()
 _SAME_TYPE = {"default", "list", "sort", "unique", "reverse", "select", "reject", "selectattr", "rejectattr"}
 
 
@@ -31,7 +32,9 @@ class Items(t.NamedTuple):
 
 
 def resolve(annotation: t.Any) -> Kinds:
-    """Return the alternatives of an annotation, without None."""
+    """Return the alternatives of an annotation, without None. Only a boolean keeps it, for conditions."""
+    if {*alternatives(annotation)} == {bool, type(None)}:
+        return [_OPTIONAL_BOOL]
     return [_resolve_one(kind) for kind in alternatives(annotation) if kind is not type(None)]
 
 
@@ -74,6 +77,15 @@ class Checker:
             self._compare(_items(kinds) or kinds, _strings(left))
         return sorted(self.problems)
 
+    def may_be_none(self, condition: nodes.Node) -> bool:
+        """Whether a condition can pass on the None of an optional boolean. ansible-core 2.19 refuses that result."""
+        match condition:
+            case nodes.And():
+                return self.may_be_none(condition.left) or self.may_be_none(condition.right)
+            case nodes.Or():
+                return self.may_be_none(condition.right)
+        return _OPTIONAL_BOOL in self._infer(condition)
+
     def _infer(self, node: nodes.Node) -> Kinds:
         match node:
             case nodes.Name(name=name):
@@ -102,6 +114,8 @@ class Checker:
                 return [Items(self._read(_items(kinds), *path.split(".")))]
             case "map", [nodes.Const(value="extract"), container, *path]:
                 return [Items(self._read(_items(self._infer(container)), *(_strings(path[0]) if path else [])))]
+            case "default", [_fallback, nodes.Const(value=True)]:
+                return [kind for kind in kinds if kind is not _OPTIONAL_BOOL]
             case "dict2items", []:
                 return [Items([{"key": [], "value": _items(kinds)}])]
             case "selectattr" | "rejectattr", [nodes.Const(value=path), *test]:

@@ -151,6 +151,17 @@ def test_tasks_use_only_existing_keys_and_names(checker: Checker) -> None:
     assert not problems, "\n".join(problems)
 
 
+def test_no_condition_can_be_none(checker: Checker) -> None:
+    assert checker.may_be_none(parse("{{ lead_asked.status.leader and true }}").body[0].nodes[0])
+    paths = [
+        path
+        for path, data in read_files().items()
+        for key, template in find_templates(data)
+        if key in CONDITIONS and checker.may_be_none(template.body[0].nodes[0])
+    ]
+    assert paths == []
+
+
 def test_every_caller_tells_the_role_rollback_its_cause() -> None:
     causes = {
         (called.get("tasks_from", "main.yml"), task.get("vars", {}).get("rollback_cause"))

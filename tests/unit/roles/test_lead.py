@@ -21,3 +21,11 @@ def test_the_leader_hands_over_to_the_member_that_is_named(tmp_path: Path, succe
     calls = run.of("member", "leadership_transferred")
     assert [call.host for call in calls] == relieved, run.shown
     assert all(call.arguments["successor"] == successor for call in calls)
+
+
+@pytest.mark.parametrize(("leads", "cause"), [(False, "Another member won"), (None, "node-3 does not respond")])
+def test_a_successor_that_does_not_lead_gets_its_cause(tmp_path: Path, leads: bool | None, cause: str) -> None:
+    hosts, answers = synced_members(leader="node-2", evnode_leader="node-3")
+    answers["node_status_info"]["node-3"]["status"]["leader"] = leads
+    run = run_with_stubs(tmp_path, [role("lead")], hosts, answers, code=2)
+    assert cause in run.shown, run.shown
