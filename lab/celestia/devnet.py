@@ -82,13 +82,16 @@ class Devnet:
         processes.terminate(self._record(node), soft=0 if kills else 10)
 
     @contextlib.contextmanager
-    def halt(self) -> Iterator[None]:
-        """Stop the validator for this context. The DA nodes keep running, and get no new blocks."""
-        self.stop(_VALIDATOR)
+    def halt(self, node: str = _VALIDATOR) -> Iterator[None]:
+        """Stop a node for this context. Without the validator, the DA nodes keep running, and get no new blocks."""
+        self.stop(node)
         try:
             yield
         finally:
-            self._start_validator()
+            if node == _VALIDATOR:
+                self._start_validator()
+            else:
+                self.start_node(node)
 
     def _start_validator(self) -> None:
         self._start(_VALIDATOR, ["start", "--grpc.enable", f"--grpc.address={self._address}:9090"])

@@ -5,9 +5,6 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Iterator
-
 from lab import machine
 from lab.celestia.cluster import Cluster
 from lab.celestia.devnet import BRIDGE
@@ -36,15 +33,6 @@ def read_time(host: Host) -> str:
     return machine.execute(host, ["date", "+@%s"]).stdout.strip()
 
 
-@contextlib.contextmanager
-def stop_node(cluster: Cluster, node: str) -> Iterator[None]:
-    cluster.devnet.stop(node)
-    try:
-        yield
-    finally:
-        cluster.devnet.start_node(node)
-
-
 def test_a_chain_with_a_pending_limit_is_migrated(cluster: Cluster) -> None:
     cluster.add_light_nodes()
     cluster.start_sequencer("node-1", {"node.max_pending_headers_and_data": PENDING_LIMIT})
@@ -71,7 +59,7 @@ def test_the_chain_does_not_pause_while_the_bridge_node_is_down(cluster: Cluster
     """A light node reads from the bridge node, but submits to the validator."""
     leader = power.wait_for_leader(cluster.lab)
     term = raft_access.read_term(cluster.lab)
-    with Stream(cluster.lab) as stream, stop_node(cluster, BRIDGE):
+    with Stream(cluster.lab) as stream, cluster.devnet.halt(BRIDGE):
         stopped_at = history.height(cluster.lab, leader) or 0
         history.wait_for_height(cluster.lab, stopped_at + 2 * PENDING_LIMIT, timeout=TIMEOUT_S)
     assert (raft_access.read_term(cluster.lab), stream.errors()) == (term, [])
@@ -80,7 +68,7 @@ def test_the_chain_does_not_pause_while_the_bridge_node_is_down(cluster: Cluster
 def test_the_leader_hands_over_if_only_its_light_node_is_down(cluster: Cluster) -> None:
     leader = power.wait_for_leader(cluster.lab)
     since = read_time(leader)
-    with stop_node(cluster, leader.name):
+    with cluster.devnet.halt(leader.name):
         wait_for_log(cluster, leader, "its DA node fails the access test", since)
         successor = power.wait_for_leader(cluster.lab, [host for host in cluster.lab.hosts if host != leader])
         cluster.wait_until_published(successor.name)
