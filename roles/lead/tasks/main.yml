@@ -47,13 +47,13 @@
   ansible.builtin.assert:
     that:
       - lead_asked.status.leader is true
-    fail_msg: >-
-      {% if lead_asked.status.leader is none -%}
-      {{ lead_decision.successor }} does not respond after the leadership transfer. Check its log with 'journalctl -u {{ evnode_unit }}'.
-      When it is in sync, run the same command again.
-      {%- else -%}
+    fail_msg: "{{ lead_silent if lead_asked.status.leader is none else lead_defeated }}"
+    success_msg: "{{ lead_decision.successor }} is the leader."
+  vars:
+    lead_silent: >-
+      {{ lead_decision.successor }} does not respond after the leadership transfer. Check its log with
+      'journalctl -u {{ evnode_unit }}'. When it is in sync, run the same command again.
+    lead_defeated: >-
       Another member won the election instead of {{ lead_decision.successor }}. Block production continues. Run the same
       command again.
-      {%- endif %}
-    success_msg: "{{ lead_decision.successor }} is the leader."
   when: inventory_hostname == lead_decision.successor and not ansible_check_mode
