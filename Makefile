@@ -8,8 +8,6 @@ MAKEFLAGS += --no-print-directory
 .SILENT:
 
 VENV := .venv
-NEXT := .venv-next
-OLDEST := .venv-oldest
 TARGET := .venv-target
 BIN := $(VENV)/bin
 LAB := $(BIN)/python -m lab
@@ -34,21 +32,27 @@ GOFLAGS += -trimpath -buildvcs=false -gcflags=all=-dwarf=false
 export GOFLAGS
 GO := GOGC=400 go
 
+EVERYDAY := demo test lint unit scenarios test-all docs chain lab-down clean
+
 .PHONY: help
 help: ## list these targets
-	awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+	targets=$$(awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-17s %s\n", $$1, $$2}' $(MAKEFILE_LIST))
+	echo "For everyday work:"
+	for name in $(EVERYDAY); do grep "^  $$name " <<<"$$targets"; done
+	printf '\nOther targets:\n'
+	grep --invert-match $(foreach name,$(EVERYDAY),-e '^  $(name) ') <<<"$$targets"
 
 .PHONY: tools
 tools: ## install the Debian packages that the lab needs
 	.ci/tools
 
 .PHONY: venv
-venv: $(VENV)/.release $(OLDEST)/.ready $(NEXT)/.ready ## create the virtual environments: ansible-core 2.19, 2.16 and, with Python 3.13, 2.22
+venv: $(VENV)/.release $(TARGET)/.ready ## create the virtual environments: the controller's, and that of the oldest member
 
 # Enough for a lab and a migration in it. `make test` needs `.ready`, and `make lint` also needs `.release`.
-$(VENV)/.lab: requirements.txt requirements/go.txt
+$(VENV)/.lab: .python-version requirements.txt requirements/go.txt
 	.ci/tools lab
-	python=$$(.ci/find-python 3.11 3.12 3.13) || { echo "needs Python 3.11, 3.12 or 3.13" >&2; exit 1; }
+	python=$$(.ci/find-python $(file <.python-version)) || { echo "needs Python $(file <.python-version)" >&2; exit 1; }
 	"$$python" -m venv --clear $(VENV)
 	$(BIN)/pip install --quiet -r requirements.txt
 	command -v go >/dev/null || $(BIN)/pip install --quiet -r requirements/go.txt
@@ -63,20 +67,15 @@ $(VENV)/.release: $(VENV)/.ready requirements/release.txt
 	$(BIN)/pip install --quiet --no-compile -r requirements/release.txt
 	touch $@
 
-# The oldest ansible-core on the oldest controller Python, the newest ansible-core, and the oldest member Python. Each
-# is created only if this machine has a suitable Python.
-PYTHONS_oldest := 3.10 3.11 3.12
-PYTHONS_next := 3.13
-PYTHONS_target := 3.9 3.10
-
-# After the main environment, which installs the missing system packages.
-.venv-%/.ready: requirements/%.txt | $(VENV)/.ready
-	if python=$$(.ci/find-python $(PYTHONS_$*)); then
-	    "$$python" -m venv --clear .venv-$*
-	    .venv-$*/bin/pip install --quiet -r $<
+# The oldest Python that a member may have, if this machine has it. After the main environment, which installs the
+# missing system packages.
+$(TARGET)/.ready: requirements/target.txt | $(VENV)/.ready
+	if python=$$(.ci/find-python 3.9 3.10); then
+	    "$$python" -m venv --clear $(TARGET)
+	    $(TARGET)/bin/pip install --quiet -r $<
 	else
-	    echo "no Python $(PYTHONS_$*) here: nothing runs with $<"
-	    mkdir -p .venv-$*
+	    echo "no Python 3.9 or 3.10 here: the tests of host code run with the controller's Python"
+	    mkdir -p $(TARGET)
 	fi
 	touch $@
 
@@ -110,12 +109,10 @@ chain: standin ## boot five lab hosts and start a single sequencer on the first
 
 .PHONY: demo
 demo: export LAB_HOSTS := 3
-demo: export LAB_PACKAGES := haproxy
 demo: $(VENV)/.lab ## boot three hosts, start a chain and migrate it; the lab stays up
 	$(MAKE) --jobs=2 standin image
 	$(LAB) down
 	$(LAB) chain-up
-	cp -r inventory.example/group_vars $(dir $(INVENTORY))
 	$(BIN)/ansible-playbook evnode.sequencer_ha.migrate -i $(INVENTORY)
 	$(BIN)/ansible-playbook evnode.sequencer_ha.status -i $(INVENTORY)
 	echo
@@ -195,33 +192,32 @@ lint-go:
 sanity: $(VENV)/.ready ## run ansible-test sanity on a copy of the tree
 	.ci/sanity $(CURDIR)/$(BIN)/python
 
-# The target that waits the most starts first.
-UNITS := unit-systemd unit-target unit-controller unit-oldest unit-next model unit-integration unit-standin
+# The longest target and the one that waits the most start first.
+UNITS := unit-ansible unit-systemd unit-target unit-controller model unit-integration unit-standin
 PYTEST := -m pytest -q -p no:cacheprovider --continue-on-collection-errors
 # These tests boot containers and mostly wait, which leaves the CPU to other targets.
 IN_SYSTEMD := $(wildcard tests/unit/plugins/module_utils/*/*_in_systemd.py)
 
-UNIT_VENVS := $(VENV)/.ready $(OLDEST)/.ready $(NEXT)/.ready $(TARGET)/.ready
+UNIT_VENVS := $(VENV)/.ready $(TARGET)/.ready
 
 .PHONY: unit
-unit: $(UNIT_VENVS) ## run the unit tests with every available Python and ansible-core, and the model check
+unit: $(UNIT_VENVS) ## run all unit tests, and the model check
 	# Lower the priority once only, or the tests that boot containers starve.
 	$(NICE) $(MAKE) NICE= $(TOGETHER) $(UNITS)
 
-# Tests that depend on ansible-core run with the oldest and the newest version. The scenarios use the one in between.
+# These take the longest, so they have a process of their own.
 ANSIBLE_TESTS := $(addprefix tests/unit/,plugins/action plugins/modules plugins/plugin_utils roles)
-TESTS_oldest := $(ANSIBLE_TESTS)
-# Only these packages of plugin_utils import Ansible. The others are tested once, on the oldest controller Python.
-TESTS_next := $(addprefix tests/unit/,plugins/action plugins/modules \
-    $(addprefix plugins/plugin_utils/,action findings output run) roles)
+
+.PHONY: unit-ansible
+unit-ansible:
+	$(BIN)/python $(PYTEST) $(ANSIBLE_TESTS)
 
 .PHONY: unit-controller
 unit-controller:
 	echo "--- $$($(BIN)/python --version), ansible-core $$($(BIN)/python -c 'import ansible.release as r; print(r.__version__)')"
-	# Other targets run these, if this machine has a Python for them.
-	others=($(addprefix --ignore=,$(IN_SYSTEMD)))
+	# Other targets run these.
+	others=($(addprefix --ignore=,$(IN_SYSTEMD) $(ANSIBLE_TESTS)))
 	if [ -x $(TARGET)/bin/python ]; then others+=(--ignore=tests/unit/plugins/module_utils); fi
-	if [ -x $(OLDEST)/bin/python ] && [ -x $(NEXT)/bin/python ]; then others+=($(addprefix --ignore=,$(ANSIBLE_TESTS))); fi
 	$(BIN)/python $(PYTEST) "$${others[@]}"
 
 .PHONY: unit-systemd
@@ -239,14 +235,6 @@ PART_controller := --ignore=$(PART_members)
 unit-fast: $(UNITS_FAST)
 $(UNITS_FAST): unit-fast-%:
 	$(NICE) $(BIN)/python $(PYTEST) -rfE $(PART_$*) $$(sed -n 's|^[a-z].*|--ignore=tests/unit/&|p' tests/unit/slow.txt)
-
-.PHONY: unit-oldest unit-next
-unit-oldest unit-next: unit-%:
-	python=.venv-$*/bin/python
-	if [ -x "$$python" ]; then
-	    echo "--- $$($$python --version), ansible-core $$($$python -c 'import ansible.release as r; print(r.__version__)')"
-	    $$python $(PYTEST) $(filter-out $(LEFT_OUT_$*),$(TESTS_$*))
-	fi
 
 .PHONY: unit-target
 unit-target:
@@ -293,11 +281,9 @@ test: $(VENV)/.ready ## run the fast unit tests and, as root, one migration with
 
 .PHONY: migration
 migration: standin
-	PYTEST_ADDOPTS='-m quick' LAB_BYTECODE=1 $(BIN)/python -m lab.scenarios migrate
+	PYTEST_ADDOPTS='-m quick' $(BIN)/python -m lab.scenarios migrate
 
-# The role tests take the most CPU time, and the scenarios already run the roles with a recent ansible-core.
 .PHONY: test-all
-test-all: export LEFT_OUT_next := tests/unit/roles
 test-all: ## run what CI runs: linters, unit tests, model check, conformance, scenarios; skips what has passed
 	.ci/tools
 	$(MAKE) --jobs=3 --output-sync=target $(VENV)/.release standin image
@@ -320,13 +306,13 @@ unit-tests: $(UNIT_VENVS)
 
 conformance-and-scenarios:
 	status=0
-	$(MAKE) --jobs=2 resume-conformance proxy-image || status=1
+	$(MAKE) resume-conformance || status=1
 	$(MAKE) scenarios S=--resume || status=1
 	exit $$status
 
 .PHONY: test-extended
 test-extended: ## run every scenario and case that has not passed with this code yet; S="NAME ..." selects some
-	$(MAKE) geth $(OLDEST)/.ready $(NEXT)/.ready
+	$(MAKE) geth
 	$(MAKE) scenarios S="--extended $(S)"
 
 # A JSON list, for the matrix of the nightly workflow.
@@ -339,26 +325,25 @@ list-scenarios:
 defects: $(VENV)/.ready ## mutation-test the code that prevents double-signing; N=200 SEED=0
 	$(PYTHON) -m lab.defects $(call count,--defects) --seed $(SEED)
 
-# Built in advance, or a lab would wait for it.
-.PHONY: proxy-image
-proxy-image:
-	LAB_PACKAGES=haproxy $(NICE) $(LAB) image >/dev/null
-
 .PHONY: bench
 bench: export LAB_HOSTS := $(or $(LAB_HOSTS),3)
-bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT [EVNODE_BINARY=… DA_COMMAND=…]
-	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench $(call count,--runs) --against "$(AGAINST)"
+bench: standin ## measure run times and downtime; N=5 AGAINST=COMMIT S='--only lead' [EVNODE_BINARY=… DA_COMMAND=…]
+	LAB_NAME=$(call own-lab,bench) $(PYTHON) -m lab.bench $(call count,--runs) --against "$(AGAINST)" $(S)
 	$(MAKE) bench-recovery bench-clients
+
+.PHONY: bench-members
+bench-members: $(VENV)/.ready ## measure the controller's decisions for 3 to 15 simulated members
+	$(PYTHON) -m lab.bench_members
 
 .PHONY: bench-recovery
 bench-recovery: export LAB_HOSTS := 3
 bench-recovery: standin ## only the second part of bench: status and repair on a stopped chain; N=5 AGAINST=COMMIT
-	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(BIN)/python -m lab.bench_recovery $(call count,--runs) --against "$(AGAINST)"
+	LAB_NAME=$(call own-lab,bench) $(PYTHON) -m lab.bench_recovery $(call count,--runs) --against "$(AGAINST)"
 
 .PHONY: bench-clients
 bench-clients: export LAB_HOSTS := $(if $(LAB_EXECUTION),5,3)
 bench-clients: standin ## only the third part of bench: what clients of the proxy see; N=5 [LAB_EXECUTION="geth on node-1"]
-	LAB_NAME=$(call own-lab,bench) LAB_PACKAGES=haproxy $(PYTHON) -m lab.bench_clients $(call count,--runs)
+	LAB_NAME=$(call own-lab,bench) $(PYTHON) -m lab.bench_clients $(call count,--runs)
 
 CHAOS_runs = $(PYTHON) -m lab.chaos $(call count,--cases)
 CHAOS_trips = $(PYTHON) -m lab.chaos.trips --block-ms $(BLOCK_MS) $(call count,--trips)
@@ -367,12 +352,13 @@ CHAOS_stalls = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.stalls
 CHAOS_leaders = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.leaders --block-ms $(BLOCK_MS) $(call count,--kills)
 CHAOS_snapshots = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.snapshots --block-ms $(BLOCK_MS) $(call count,--elections)
 CHAOS_power = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.power --block-ms $(BLOCK_MS) $(call count,--losses)
+CHAOS_lost = $(THREE_HOSTS) $(PYTHON) -m lab.chaos.lost $(call count,--losses)
 THREE_HOSTS := LAB_HOSTS=$(or $(LAB_HOSTS),3)
-OTHER_KINDS := trips changes stalls leaders snapshots power
+OTHER_KINDS := trips changes stalls leaders snapshots power lost
 KIND ?= runs
 
 .PHONY: chaos $(OTHER_KINDS)
-chaos: standin ## inject faults; KIND=runs|trips|changes|stalls|leaders|snapshots|power N=… [EVNODE_BINARY=… DA_COMMAND=…]
+chaos: standin ## inject faults; KIND=runs|trips|changes|stalls|leaders|snapshots|power|lost N=… [EVNODE_BINARY=… DA_COMMAND=…]
 	$(if $(CHAOS_$(KIND)),,$(error KIND=$(KIND) is not one of: runs $(OTHER_KINDS)))
 	LAB_NAME=$(call own-lab,$(KIND)) $(CHAOS_$(KIND)) $(S)
 
@@ -381,7 +367,7 @@ $(OTHER_KINDS):
 
 .PHONY: soak
 soak: BLOCK_MS = 250
-soak: $(VENV)/.ready ## inject faults into a busy chain, without an operator; MINUTES=60 EVNODE_BINARY=… DA_COMMAND=… [RETH_BINARY=…]
+soak: $(VENV)/.ready ## inject faults into a busy chain; MINUTES=60 EVNODE_BINARY=… DA_COMMAND=… [RETH_BINARY=…]
 	LAB_NAME=$(call own-lab,soak) $(PYTHON) -m lab.soak --minutes $(or $(MINUTES),60) --block-ms $(BLOCK_MS) --seed $(SEED) $(S)
 
 .PHONY: preflight-matrix
@@ -393,7 +379,6 @@ preflight-matrix: standin ## plant one fault at a time and check what preflight 
 celestia: export LAB_NAME := $(call own-lab,celestia)
 celestia: export LAB_HOSTS := 3
 celestia: export LAB_VOLATILE := 1
-celestia: export LAB_PACKAGES := haproxy
 celestia: $(VENV)/.ready ## test against a private Celestia network; S="PYTEST ARGUMENTS" [EVNODE_BINARY=…]
 	$(GO) -C lab/celestia build -ldflags='-s -w' -o ../../build/celestia/ github.com/celestiaorg/celestia-node/cmd/celestia ./validator
 	trap '$(LAB) down' EXIT
@@ -402,4 +387,4 @@ celestia: $(VENV)/.ready ## test against a private Celestia network; S="PYTEST A
 .PHONY: clean
 clean: ## remove build output and the lab; cached host images are kept
 	if [ -x $(BIN)/python ]; then $(LAB) down; fi
-	rm -rf build $(VENV) $(OLDEST) $(NEXT) $(TARGET)
+	rm -rf build $(VENV) $(TARGET)

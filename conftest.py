@@ -68,4 +68,4 @@ def _fail_unexpected_skip(report: pytest.TestReport | pytest.CollectReport) -> N
     _path, _line, reason = report.longrepr
     if not reason.removeprefix("Skipped: ").startswith(EXPECTED_SKIP):
         report.outcome = "failed"
-        report.longrepr = f"Unexpected skip in CI ({reason}). See docs/design/testing.md#skips-and-timeouts."
+        report.longrepr = f"Unexpected skip in CI ({reason}). See TESTING.md#skips-and-timeouts."

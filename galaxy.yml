@@ -1,7 +1,7 @@
 ---
 namespace: evnode
 name: sequencer_ha
-version: 1.5.0
+version: 2.0.0
 readme: README.md
 authors:
   - The evnode.sequencer_ha authors
@@ -26,16 +26,21 @@ build_ignore:
   - .gitignore
   - .mypy_cache
   - .pytest_cache
+  - .python-version
   - .ruff_cache
   - .venv*
   - .yamllint.yml
   - ansible.cfg
+  - awx/site.yml
   - build
   - collections
   - conftest.py
   - inventory
   - lab
+  - ARCHITECTURE.md
   - CONTRIBUTING.md
+  - TESTING.md
+  - UPSTREAM.md
   - Makefile
   - migrate.yml
   - molecule

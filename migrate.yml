@@ -1,4 +1,4 @@
 ---
-# The command of the README, for a plain checkout and for AWX, which lists only playbooks at the root of a project.
+# The command of the README, for a plain checkout.
 - name: Migrate the sequencer to a Raft cluster
   ansible.builtin.import_playbook: evnode.sequencer_ha.migrate

@@ -1,5 +1,4 @@
-# AWX or Automation Controller objects. README.md says who should be allowed to launch which.
-# Set your own repository URL, inventory, credential, image and organization.
+# The objects that load.yml creates in AWX. The variables awx_* come from site.yml.
 #
 # Job output refers to templates by name, and to survey questions by variable. Surveys have no defaults, because AWX
 # would pass them as extra variables, which override the inventory. They also have no type for a boolean or a free list,
@@ -7,51 +6,68 @@
 ---
 controller_execution_environments:
   - name: evnode
-    image: evnode-sequencer-ha:1.5.0 # built from execution-environment.yml
+    image: "{{ awx_image }}"
     pull: missing
 
 controller_projects:
   - name: evnode sequencer_ha
-    organization: Default
+    organization: "{{ awx_organization }}"
     scm_type: git
-    scm_url: https://git.example.com/sequencer_ha.git # your copy of this repository
-    scm_branch: main # or a commit; use the same one in execution-environment.yml
+    scm_url: "{{ awx_scm_url }}"
+    scm_branch: "{{ awx_scm_branch }}"
     update_project: true
 
 controller_templates:
   # --- For operators: read only ---------------------------------------------------------------------------------------
   - name: "evnode: status"
-    job_tags: status
+    playbook: playbooks/status.yml
     description: Shows the health of the chain, and the role and height of each member. Changes nothing.
-    <<: &job
-      playbook: migrate.yml
-      job_type: run
-      organization: Default
-      project: evnode sequencer_ha
-      inventory: evnode
-      execution_environment: evnode
-      credentials: [evnode ssh] # user, key and become password
-      forks: 10 # at least one for each member
-      job_slice_count: 1
-      ask_verbosity_on_launch: true
+    survey_enabled: true
+    survey_spec:
+      name: Status
+      description: Without an answer, the job fails only if the chain is down.
+      spec:
+        - question_name: Also fail if the chain is degraded (evnode_fail_on_degraded)
+          variable: evnode_fail_on_degraded
+          <<: &optional_boolean
+            type: multiplechoice
+            choices: ["false", "true"]
+            required: false
+    <<: &reading_job
+      job_tags: "" # clears the tag of a template that ran migrate.yml
+      <<: &common
+        job_type: run
+        organization: "{{ awx_organization }}"
+        project: evnode sequencer_ha
+        inventory: "{{ awx_inventory }}"
+        execution_environment: evnode
+        credentials: "{{ awx_credentials }}"
+        forks: 10 # at least one for each member
+        job_slice_count: 1
+        ask_verbosity_on_launch: true
   - name: "evnode: verify"
-    job_tags: verify
+    playbook: playbooks/verify.yml
     description: Compares the blocks, configuration and processes of all members. Changes nothing.
-    <<: *job
+    <<: *reading_job
   - name: "evnode: plan"
-    job_tags: preflight,plan
+    playbook: playbooks/plan.yml
     description: Runs the preflight checks and shows the migration plan. Changes nothing.
-    <<: *job
+    <<: *reading_job
 
   # --- For operators --------------------------------------------------------------------------------------------------
   - name: "evnode: repair"
-    job_tags: repair
+    playbook: playbooks/repair.yml
     description: Starts stopped members and repairs their configuration, also with a host down. Never starts a migration.
     extra_vars:
       evnode_approved_plan: none # matches no plan, so a changed setting is refused
-    <<: *job
+    <<: &job
+      <<:
+        - *reading_job
+        - &preview
+          ask_job_type_on_launch: true
+          ask_diff_mode_on_launch: true
   - name: "evnode: lead"
-    job_tags: lead
+    playbook: playbooks/lead.yml
     description: Transfers leadership to another member.
     survey_enabled: true
     survey_spec:
@@ -67,7 +83,7 @@ controller_templates:
             max: 1024
     <<: *job
   - name: "evnode: restart"
-    job_tags: restart
+    playbook: playbooks/restart.yml
     description: Restarts nodes or reboots hosts, one member at a time. Also applies changed settings of the inventory.
     survey_enabled: true
     survey_spec:
@@ -75,24 +91,21 @@ controller_templates:
       description: Without answers, only members with a pending change are restarted.
       spec:
         - question_name: Members to restart in any case (evnode_restart)
-          question_description: Enter all, or names separated by commas without spaces.
+          question_description: Enter all, or names separated by commas.
           variable: evnode_restart
           <<: &optional_text
             type: text
             required: false
         - question_name: Reboot the hosts (evnode_reboot)
           variable: evnode_reboot
-          <<: &optional_boolean
-            type: multiplechoice
-            choices: ["false", "true"]
-            required: false
+          <<: *optional_boolean
         - &repair_da
           question_name: Repair a frozen DA-included height (evnode_repair_da)
           variable: evnode_repair_da
           <<: *optional_boolean
     <<: *job
   - name: "evnode: maintenance"
-    job_tags: maintenance
+    playbook: playbooks/maintenance.yml
     description: Stops one member, which stays stopped until it is resumed.
     survey_enabled: true
     survey_spec:
@@ -104,7 +117,7 @@ controller_templates:
           <<: *required_text
     <<: *job
   - name: "evnode: halt"
-    job_tags: halt
+    playbook: playbooks/halt.yml
     description: Stops block production on all members, until the chain is resumed.
     survey_enabled: true
     survey_spec:
@@ -118,7 +131,7 @@ controller_templates:
           <<: *required_text
     <<: *job
   - name: "evnode: resume"
-    job_tags: resume
+    playbook: playbooks/resume.yml
     description: Ends the maintenance of a member, or the halt of the chain.
     survey_enabled: true
     survey_spec:
@@ -133,7 +146,7 @@ controller_templates:
           <<: *optional_text
     <<: *job
   - name: "evnode: rebuild"
-    job_tags: rebuild
+    playbook: playbooks/rebuild.yml
     description: Moves the data of a follower aside, and syncs the chain to it again.
     survey_enabled: true
     survey_spec:
@@ -164,7 +177,7 @@ controller_templates:
           required: false
     <<: *job
   - name: "evnode: backup"
-    job_tags: backup
+    playbook: playbooks/backup.yml
     description: Writes a consistent backup on a follower, without downtime.
     survey_enabled: true
     survey_spec:
@@ -173,9 +186,8 @@ controller_templates:
       spec: [*accept_downtime]
     <<: *job
   - name: "evnode: back to the single sequencer"
-    job_tags: rollback
-    description: Rolls back to the single sequencer without losing blocks. The job type Check shows the steps first.
-    ask_job_type_on_launch: true
+    playbook: playbooks/rollback.yml
+    description: Rolls back to the single sequencer without losing blocks.
     survey_enabled: true
     survey_spec:
       name: Rollback
@@ -187,7 +199,7 @@ controller_templates:
           <<: *optional_text
         - &lost_members
           question_name: Members that are permanently lost (evnode_rollback_lost)
-          question_description: Names separated by commas without spaces. Wipe these hosts before they are reconnected.
+          question_description: Names separated by commas. Wipe these hosts before they are reconnected.
           variable: evnode_rollback_lost
           <<: *optional_text
         - *repair_da
@@ -195,6 +207,7 @@ controller_templates:
 
   # --- For administrators: these skip the approval, install a binary that can read the signing key, or risk a fork ----
   - name: "evnode: migrate"
+    playbook: playbooks/migrate.yml
     description: Migrates the chain to a Raft cluster of the members in the inventory.
     survey_enabled: true
     survey_spec:
@@ -204,28 +217,55 @@ controller_templates:
         - question_name: Fingerprint of the approved plan, as shown by the job "plan" (evnode_approved_plan)
           variable: evnode_approved_plan
           <<: *optional_text
+        - &rpc_port
+          question_name: Port at which the members serve the RPC to the network (evnode_rpc_port)
+          question_description: 0 closes it. Later jobs keep the port.
+          variable: evnode_rpc_port
+          type: integer
+          min: 0
+          max: 65535
+          required: false
+        - &edit_compose
+          question_name: Change the Docker Compose projects (evnode_edit_compose)
+          variable: evnode_edit_compose
+          <<: *optional_boolean
+        - question_name: Migrate a chain with forced inclusion (evnode_accept_forced_inclusion)
+          question_description: A failover or a rollback can then stop block production for hours.
+          variable: evnode_accept_forced_inclusion
+          <<: *optional_boolean
+        - question_name: Send secrets to a host whose SSH host key is not checked (evnode_accept_unverified_hosts)
+          question_description: Whoever answers at that address gets the signing key.
+          variable: evnode_accept_unverified_hosts
+          <<: *optional_boolean
     <<: *job
   - name: "evnode: upgrade"
-    job_tags: restart
-    description: Installs a new binary of the node, of the execution client, or of both with a rolling restart.
+    playbook: playbooks/restart.yml
+    description: Installs new binaries or a new chain file with a rolling restart.
     extra_vars:
-      evnode_execution_program: "" # makes the playbook refuse a job without any URL
+      evnode_execution_program: "" # makes the playbook refuse a job without any answer
     survey_enabled: true
     survey_spec:
       name: Rolling upgrade
-      description: Give at least one URL. Both versions run at once during the upgrade.
+      description: Give at least one URL or the chain file. Both versions run at once during the upgrade.
       spec:
-        - question_name: URL of the node binary (evnode_program)
+        - &node_binary
+          question_name: URL of the node binary (evnode_program)
           variable: evnode_program
           <<: *optional_text
-        - question_name: Its SHA-256 checksum (evnode_program_sha256)
+        - &node_checksum
+          question_name: Its SHA-256 checksum (evnode_program_sha256)
           variable: evnode_program_sha256
           <<: *optional_text
-        - question_name: URL of the execution client's binary (evnode_execution_program)
+        - &client_binary
+          question_name: URL of the execution client's binary (evnode_execution_program)
           variable: evnode_execution_program
           <<: *optional_text
-        - question_name: Its SHA-256 checksum (evnode_execution_program_sha256)
+        - &client_checksum
+          question_name: Its SHA-256 checksum (evnode_execution_program_sha256)
           variable: evnode_execution_program_sha256
+          <<: *optional_text
+        - question_name: Chain file with a hard fork, as a path in the project (evnode_execution_chain_file)
+          variable: evnode_execution_chain_file
           <<: *optional_text
         - &allow_unguarded
           question_name: Accept a binary with which the guard does not work (evnode_allow_unguarded)
@@ -234,7 +274,7 @@ controller_templates:
           <<: *optional_boolean
     <<: *job
   - name: "evnode: resume after an upgrade"
-    job_tags: resume
+    playbook: playbooks/resume.yml
     description: Ends the halt of the chain with a new node binary or execution client.
     survey_enabled: true
     survey_spec:
@@ -245,22 +285,19 @@ controller_templates:
         - question_name: URL of the node binary, unless it is installed already (evnode_program)
           variable: evnode_program
           <<: *optional_text
-        - question_name: Its SHA-256 checksum (evnode_program_sha256)
-          variable: evnode_program_sha256
-          <<: *optional_text
+        - *node_checksum
         - question_name: The new software executes the existing blocks as before (evnode_resume_accept_lag)
           variable: evnode_resume_accept_lag
           <<: *optional_boolean
         - question_name: Members that missed the halt, and are wiped or destroyed (evnode_resume_destroyed)
-          question_description: Names separated by commas without spaces.
+          question_description: Names separated by commas.
           variable: evnode_resume_destroyed
           <<: *optional_text
         - *allow_unguarded
     <<: *job
   - name: "evnode: forced rollback"
-    job_tags: rollback
+    playbook: playbooks/rollback.yml
     description: Continues the chain from the block store of one member. Blocks that it lacks are lost, and signed again.
-    ask_job_type_on_launch: true
     survey_enabled: true
     survey_spec:
       name: Forced rollback
@@ -272,7 +309,51 @@ controller_templates:
           <<: *required_text
         - *lost_members
     <<: *job
+  - name: "evnode: backup with secrets"
+    playbook: playbooks/backup.yml
+    description: Writes a backup with or without the signing key, whatever the inventory says.
+    survey_enabled: true
+    survey_spec:
+      name: Backup with secrets
+      description: The secrets are encrypted with the password of the template's Vault credential.
+      spec:
+        - question_name: Include the secrets (evnode_backup_secrets)
+          variable: evnode_backup_secrets
+          type: multiplechoice
+          choices: [encrypted, "false"]
+          required: true
+    <<: *job
+  - name: "evnode: adopt"
+    playbook: playbooks/adopt.yml
+    description: Moves a sequencer from Docker Compose or a terminal into a systemd unit, or undoes that.
+    survey_enabled: true
+    survey_spec:
+      name: Adopt
+      description: The move needs no answer. Block production stops for some seconds.
+      spec:
+        - question_name: Undo the move (evnode_adopt_undo)
+          variable: evnode_adopt_undo
+          <<: *optional_boolean
+        - *edit_compose
+    <<: *job
+  - name: "evnode: drill"
+    playbook: playbooks/drill.yml
+    description: Makes the leader fail, and measures the downtime.
+    <<: *job
+  - name: "evnode: remove"
+    playbook: playbooks/remove.yml
+    description: After a rollback, removes the signing key, the unit and the configuration from the joiners.
+    survey_enabled: true
+    survey_spec:
+      name: Remove
+      description: The job is refused while the chain runs as a cluster.
+      spec:
+        - question_name: Also remove the proxy, the services and the accounts (evnode_uninstall)
+          variable: evnode_uninstall
+          <<: *optional_boolean
+    <<: *job
   - name: "evnode: take over the run lock"
+    playbook: playbooks/migrate.yml
     job_tags: repair
     description: Runs a repair although another run holds the lock. To repeat another refused job, enter its job tag and variables.
     ask_tags_on_launch: true
@@ -290,11 +371,11 @@ controller_templates:
           type: multiplechoice
           choices: ["true"]
           required: true
-    <<: *job
+    <<: [*common, *preview]
 
 controller_workflows:
   - name: "evnode: plan, approve, migrate"
-    organization: Default
+    organization: "{{ awx_organization }}"
     description: Migrates the chain, changes members or settings, or replaces a lost host, only as the approved plan says.
     survey_enabled: true
     survey_spec: # AWX passes these answers to both jobs
@@ -308,6 +389,7 @@ controller_workflows:
         - *seed
         - *seed_from
         - *accept_downtime
+        - *rpc_port
     simplified_workflow_nodes:
       - identifier: plan
         unified_job_template: "evnode: plan"
@@ -320,3 +402,84 @@ controller_workflows:
         success_nodes: [migrate]
       - identifier: migrate # gets evnode_approved_plan from the job "plan"
         unified_job_template: "evnode: migrate"
+  - name: "evnode: check, approve, upgrade"
+    organization: "{{ awx_organization }}"
+    description: Previews a rolling upgrade, and installs the binaries once an administrator has approved their checksums.
+    extra_vars: # The inventory may change after the approval, so only the survey counts.
+      evnode_program: ""
+      evnode_program_sha256: ""
+      evnode_execution_program: ""
+      evnode_execution_program_sha256: ""
+    survey_enabled: true
+    survey_spec:
+      name: Check, approve, upgrade
+      description: Give at least one URL with its checksum. Both versions run at once during the upgrade.
+      spec: [*node_binary, *node_checksum, *client_binary, *client_checksum]
+    simplified_workflow_nodes:
+      - identifier: check
+        unified_job_template: "evnode: upgrade"
+        job_type: check
+        diff_mode: true
+        success_nodes: [approve]
+      - identifier: approve
+        approval_node:
+          name: Approve the upgrade
+          description: The new binaries can read the signing key. Compare the checksums in the previous job's output with the publisher's.
+          timeout: 86400
+        success_nodes: [upgrade]
+      - identifier: upgrade
+        unified_job_template: "evnode: upgrade"
+
+controller_teams:
+  - name: evnode operators
+    organization: "{{ awx_organization }}"
+  - name: evnode approvers
+    organization: "{{ awx_organization }}"
+
+controller_roles:
+  - team: evnode operators
+    role: execute
+    workflows: ["evnode: plan, approve, migrate", "evnode: check, approve, upgrade"]
+    job_templates:
+      - "evnode: status"
+      - "evnode: verify"
+      - "evnode: plan"
+      - "evnode: repair"
+      - "evnode: lead"
+      - "evnode: restart"
+      - "evnode: maintenance"
+      - "evnode: halt"
+      - "evnode: resume"
+      - "evnode: rebuild"
+      - "evnode: backup"
+      - "evnode: back to the single sequencer"
+  - team: evnode operators
+    role: read
+    job_templates:
+      - "evnode: migrate"
+      - "evnode: upgrade"
+      - "evnode: resume after an upgrade"
+      - "evnode: forced rollback"
+      - "evnode: backup with secrets"
+      - "evnode: adopt"
+      - "evnode: drill"
+      - "evnode: remove"
+      - "evnode: take over the run lock"
+  - team: evnode approvers
+    role: approval
+    workflows: ["evnode: plan, approve, migrate"]
+  - team: evnode approvers
+    role: read
+    job_templates: ["evnode: status", "evnode: plan", "evnode: migrate"]
+
+controller_schedules:
+  - name: "evnode: status every 15 minutes"
+    unified_job_template: "evnode: status"
+    rrule: DTSTART:20270101T000000Z RRULE:FREQ=HOURLY;INTERVAL=1;BYMINUTE=0,15,30,45
+    extra_data:
+      evnode_fail_on_degraded: "true"
+    enabled: false
+  - name: "evnode: daily backup"
+    unified_job_template: "evnode: backup"
+    rrule: DTSTART:20270101T030700Z RRULE:FREQ=DAILY;INTERVAL=1
+    enabled: false

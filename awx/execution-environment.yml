@@ -1,25 +1,21 @@
-# ansible-builder build --file awx/execution-environment.yml --tag evnode-sequencer-ha:1.5.0
+# ansible-builder build --file awx/execution-environment.yml --tag registry.example.com/evnode-sequencer-ha:2
+# Jobs take the collection from the project, so the image needs a rebuild only if requirements.txt changes.
 ---
 version: 3
 images:
   base_image:
-    name: fedora:42 # Python 3.13
+    name: fedora:45 # Python 3.15
 dependencies:
   python_interpreter:
     package_system: python3
   ansible_core:
-    package_pip: ansible-core==2.22.0 # the version in requirements.txt for the image's Python
+    package_pip: ansible-core==2.22.1 # the version in requirements.txt
   ansible_runner:
     package_pip: ansible-runner
   python: ../requirements.txt
-  galaxy:
-    collections:
-      - name: https://git.example.com/sequencer_ha.git # your copy of this repository
-        type: git
-        version: main # or a commit; use the same one in controller.yml
+  system:
+    - openssh-clients
 additional_build_steps:
-  append_base: # the collection is fetched with git, which the base image lacks
-    - RUN dnf install --assumeyes git-core
   append_final: |
     RUN install --directory --mode=1777 /reports
     ENV ORIGINAL_STDOUT_CALLBACK=evnode.sequencer_ha.stages

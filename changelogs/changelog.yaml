@@ -208,21 +208,35 @@ releases:
         the lock.
       - secret_files - Add ``root_paths``, which limits the files that are read or
         changed as root.
-      release_summary: 'Clients can keep their address and their transactions through
-        a migration, a restart or a rollback. The cluster survives a power loss
-
-        of all members and a wrong setting, and can be backed up and restored. The
-        changes below are those since the first release that was named 1.0.0.
-
-
-        To upgrade:
-
-
-        1. Install this version.
-
-        2. Run ``migrate`` to update the members.
-
-        3. Do the steps for your release in ``docs/operate/upgrade-collection.md``.'
+      release_summary: "Clients can keep their address and their transactions through
+        a migration, a restart or a rollback. The cluster survives a power loss\nof
+        all members and a wrong setting, and can be backed up and restored. The changes
+        below are those since the first release that was named 1.0.0.\n\nTo upgrade
+        from 1.0.0 or older, add these steps to those in ``docs/operate/upgrade-collection.md``:\n\n1.
+        If you have set ``evnode_watch_port``, open that port between the members.\n2.
+        Update your copy of ``monitoring/haproxy.cfg``. The old example sends requests
+        to followers after each reload.\n3. To restore a backup without a checksum,
+        set ``evnode_restore_sha256: none``.\n\nThe guard now stops the chain rather
+        than let it fork, and ``EvnodeSecondBlock`` pages. The Raft firewall also
+        blocks other local accounts, including monitoring agents.\nA rollback is refused
+        while a member keeps crashing, or while committed blocks are in no block store.
+        Execution client peering stays off until you enable it.\n\nSeveral releases
+        were named 1.0.0. If ``status`` shows no version for the members' services,
+        or ``unknown``, also do this:\n\n1. **Upgrade while the host that you migrated
+        from still exists.** The run reads the sequencer's original configuration
+        there. Without that host, it\n   records a member's configuration, and deleting
+        an override then does not restore the original value.\n2. Approve a pending
+        migration or ``adopt`` plan again.\n3. For an adopted Podman container, run
+        ``podman update --restart=no NAME``. If you do not need the undo, you can
+        remove the container instead.\n4. Restrict the port forwards of an adopted
+        sequencer (``docs/design/security.md#limits``). Until then, they admit all
+        Docker networks.\n\nCompared with those releases, playbooks fail if the chain
+        is down at their end, preflight fails if a member could not publish, and invalid
+        keys in\n``evnode_config_overrides`` are refused on a running cluster too.
+        ``restart``, ``lead`` and ``drill`` refuse an inventory that differs from
+        the Raft membership,\nand ``restart`` starts stopped members. A rollback keeps
+        ``evnode_config_overrides``. A pruned sequencer is copied by default, which
+        stops it once more."
       removed_features:
       - The internal module ``combined`` is removed. Every module now runs under its
         own name.
@@ -442,22 +456,20 @@ releases:
       - '``status`` recognizes a former leader whose reth has a block that the cluster
         has replaced. ``restart``, ``lead``, ``drill`` and self-repair remove that
         block with ``reth stage unwind``, so the member needs no rebuild.'
-      release_summary: 'This release is for chains with 100 to 500 ms blocks, steady
-        traffic, pruning, nginx or reth.
-
-
-        **Upgrade soon:** with 1.1.0, a member can fork the chain after a Raft snapshot,
-        and transactions from a program on a member can be lost.
-
-
-        1. Install this version.
-
-        2. Run ``migrate``.
-
-        3. Run ``restart``.
-
-
-        ``docs/operate/upgrade-collection.md`` has all steps.'
+      release_summary: "This release is for chains with 100 to 500 ms blocks, steady
+        traffic, pruning, nginx or reth.\n\n**Upgrade soon:** with 1.1.0, a member
+        can fork the chain after a Raft snapshot, and transactions from a program
+        on a member can be lost.\n\nTo upgrade from 1.1.0 or older, add these steps
+        to those in ``docs/operate/upgrade-collection.md``:\n\n1. With the client
+        proxy, move any ``IPAddressDeny=`` filter on a client port from the unit to
+        the firewall before ``repair``. The proxy bypasses\n   such a filter, so the
+        run refuses the port.\n2. After ``repair``, name each client port on loopback
+        in ``evnode_proxy_ports``. Until then, ``status`` is ``degraded``.\n3. Change
+        a load balancer's TCP check to ``GET /evnode-proxy-health``.\n4. Run ``restart``.\n\n``repair``
+        restarts each proxy, which delays new connections by up to 3 s and closes
+        WebSockets. Programs on a member then reach the leader instead of\nthe local
+        node, and their open connections are reset once. To make a member refuse its
+        clients, stop ``evnode-proxy-<unit>.socket`` instead of the service."
       security_fixes:
       - Quoted log lines could contain a key from the DA address, or a value from
         the unit's ``EnvironmentFile=``. Every message now masks the unit's variables
@@ -624,26 +636,19 @@ releases:
         from the user agent ``evnode-probe``.'
       - node_status_info - the option ``reach`` tests the other members' ports, and
         the member's own proxy and application.
-      release_summary: 'This release is for members that are only half broken, and
-        for upgrades to an unknown binary. It also adds an uninstall.
-
-
-        **Upgrade soon, for three security fixes:** with 1.2.0, every local account
-        can control the client proxy, an execution
-
-        client''s account can become root during a repair, and the Raft ports are
-        open until a migration ends.
-
-
-        1. Install this version.
-
-        2. On a cluster, run ``migrate`` and then ``preflight``.
-
-        3. On a chain that was rolled back, run only ``migrate --tags clients``, because
-        ``migrate`` would start a migration.
-
-
-        ``docs/operate/upgrade-collection.md`` has all steps.'
+      release_summary: "This release is for members that are only half broken, and
+        for upgrades to an unknown binary. It also adds an uninstall.\n\n**Upgrade
+        soon, for three security fixes:** with 1.2.0, every local account can control
+        the client proxy, an execution\nclient's account can become root during a
+        repair, and the Raft ports are open until a migration ends.\n\nTo upgrade
+        from 1.2.0 or older, add these steps to those in ``docs/operate/upgrade-collection.md``:\n\n1.
+        If the chain is halted, run ``resume`` with the new version before ``repair``.\n2.
+        If reth's unit starts as root and switches accounts, as with ``setpriv``,
+        set ``User=`` instead. If 1.2.0 has removed an abandoned block\n   from such
+        a reth, check its data directory for files that belong to root.\n3. After
+        ``repair``, run ``preflight`` to test the DA node's request size limit.\n\n``repair``
+        closes HAProxy's CLI to local accounts, and replaces the keys for loopback
+        ports. WebSocket clients have to reconnect up to three times."
       security_fixes:
       - Running ``migrate --tags clients`` replaces the keys that version 1.2.0 has
         created for loopback ports. It reloads each proxy three times, which closes
@@ -853,37 +858,19 @@ releases:
         reth's log filter would skip the block that replaces it.
       - run_lock - add the states ``renewed``, ``begun``, ``finished`` and ``reverted``,
         and the option ``changes``.
-      release_summary: 'This release is for EVM chains with reth, and for recovering
-        a cluster at night, also from AWX or without its first host. It adds the
-
-        playbook ``repair``.
-
-
-        **Upgrade soon:** with 1.3.0, a rollback can stop an EVM chain, a member that
-        is cut off or new can lose the
-
-        transactions that it accepts, and the service account can put a Jinja template
-        into a printed command.
-
-
-        1. Install this version.
-
-        2. With peered execution clients, set ``evnode_proxy_local_filters``.
-
-        3. Run ``repair``. This playbook never starts a migration, so it is safe on
-        a chain that was rolled back.
-
-        4. Run ``preflight``.
-
-        5. With peered execution clients, point nginx at ``127.0.0.1:9311``.
-
-        6. In AWX, load ``awx/controller.yml`` again.
-
-        7. Check your scripts against the entries that begin with "Corrected result",
-        which can change what scripts see.
-
-
-        ``docs/operate/upgrade-collection.md`` has all steps.'
+      release_summary: "This release is for EVM chains with reth, and for recovering
+        a cluster at night, also from AWX or without its first host. It adds the\nplaybook
+        ``repair``.\n\n**Upgrade soon:** with 1.3.0, a rollback can stop an EVM chain,
+        a member that is cut off or new can lose the\ntransactions that it accepts,
+        and the service account can put a Jinja template into a printed command.\n\nTo
+        upgrade from 1.3.0 or older, add these steps to those in ``docs/operate/upgrade-collection.md``:\n\n1.
+        With peered execution clients, set ``evnode_proxy_local_filters`` before ``repair``.
+        If ``evnode_proxy_ports`` names a loopback port, also\n   open port 9311 between
+        the members.\n2. After ``repair``, run ``preflight``.\n3. With peered execution
+        clients, point nginx at ``127.0.0.1:9311``.\n4. Check your scripts against
+        the entries that begin with \"Corrected result\", which can change what scripts
+        see.\n\nAn interrupted run of 1.3.0 or older suspends self-repair until the
+        next run."
       security_fixes:
       - Corrected result - ``halt`` and ``resume`` print and accept a chain ID with
         ``_`` in place of each special character, so that it cannot contain a template.
@@ -1015,7 +1002,7 @@ releases:
       - The client proxy's configuration gives the backends ``leader``, ``websockets``
         and ``last-leader`` the IDs that its state file has. Routing does not change.
         The next run of the stage ``clients`` reloads each proxy once, which closes
-        WebSockets. ``docs/design/clients.md`` describes every backend.
+        WebSockets. ``ARCHITECTURE.md`` in a clone describes every backend.
       - The example inventory marks the lines to set, among them the execution client's
         unit, and sets ``evnode_copy_port``. Existing inventories need no change.
       - The internal module ``member`` no longer accepts the states of ``member_binary``,
@@ -1058,26 +1045,25 @@ releases:
         ``adopt`` can cut off a full node.
 
 
-        1. Install this version.
+        To upgrade from 1.4.0 or older, add these steps to those in ``docs/operate/upgrade-collection.md``:
 
-        2. Run ``repair``. It updates the services, and reloads each client proxy
-        once, which closes WebSockets.
 
-        3. If you have run ``adopt`` with Docker, run ``adopt`` again. Then send a
-        transaction to each full node on that host.
+        1. If you have run ``adopt`` with Docker, run ``adopt`` again. It removes
+        the forwards that keep other containers from starting after a reboot.
 
-        4. If you use the example ``keepalived.conf``, update your copy.
+        2. Send a transaction to each full node on the adopted host. If there is no
+        receipt, give the full node its peers (``docs/migrate/full-nodes.md``).
 
-        5. Load the alert rules and the dashboard again. In AWX, also load ``awx/controller.yml``
-        again.
+        3. If you use the example ``keepalived.conf``, update your copy. The old example
+        has no health check.
 
-        6. If you have copied ``ssh_args`` from the manual, add ``-C`` to it.
+        4. If you have copied ``ssh_args`` from the manual, add ``-C`` to it.
 
-        7. Check your scripts against the entries that begin with "Corrected result",
+        5. Check your scripts against the entries that begin with "Corrected result",
         which can change what scripts see.
 
 
-        ``docs/operate/upgrade-collection.md`` has all steps.'
+        ``repair`` reloads each client proxy once, which closes WebSockets.'
     fragments:
     - 1.5.0.yml
     - advice.yml
@@ -1093,3 +1079,502 @@ releases:
     - task-pages.yml
     - unattended.yml
     release_date: '2027-01-05'
+  2.0.0:
+    changes:
+      breaking_changes:
+      - '**Every run now finds the execution client''s unit, and uses it as if** ``evnode_execution_service``
+        **named it.** Self-repair may restart your own reth to remove an abandoned
+        block, ``repair`` starts a stopped client, needrestart leaves the client alone,
+        and ``rebuild`` gives it the source''s binary. To upgrade, run ``repair``
+        once. You can then remove the setting, unless the plan says that no unit was
+        found. The next ``restart`` applies pending edits of that unit, so review
+        what ``status`` reports as ``restart-pending``.'
+      - A ZFS dataset with less than 2 GiB free is now ``disk-full``, whatever its
+        size. Raise a smaller quota on a directory of the node or its execution client.
+      - A backup is larger, because it has the binaries. If 1.5.0 or earlier has adopted
+        a sidecar of your execution client, list its mounts as described in ``docs/operate/backup.md#sidecars``.
+        Until then, backups leave out the execution client.
+      - A cluster whose migration has ended before the stage ``finalize`` is ``degraded``,
+        with the reason ``migration-unfinished``. Run ``repair``.
+      - A cluster without ``evnode-drain-<unit>.service`` is ``degraded``, with the
+        reason ``drain``. Run ``repair`` after the upgrade. It installs the unit,
+        and restarts no node for that.
+      - A cutover that would leave a client port without a route to the leader is
+        refused, and so is one with ``--skip-tags clients``. Name the ports in ``evnode_proxy_ports``,
+        or set ``evnode_client_proxy`` to ``false``. An existing cluster without a
+        route is ``degraded``.
+      - A member whose Raft directory is missing, empty or an older copy no longer
+        starts, and ``status`` reports ``state-lost``. Mount its volume, or run ``repair``,
+        which gives it a new Raft log once a quorum of the other members is in sync.
+        Run ``repair`` after the upgrade to install this check.
+      - A member's P2P listener now has the IP version of its ``evnode_address``.
+        A cluster with IPv6 addresses and the listener ``/ip4/0.0.0.0`` switches at
+        its next ``restart``. Before that, give its full nodes the IPv6 peers that
+        ``status`` prints.
+      - A membership change deletes the signing key and its passphrase on a removed
+        member, also if it has to be repeated after an interruption. To make that
+        host a member again, put it back into the inventory, and it gets both again.
+      - A migration is refused if reth runs with ``--engine.allow-unwind-canonical-header``,
+        or without ``--engine.always-process-payload-attributes-on-canonical-head``
+        although it has that flag. Correct the flags and restart reth. An existing
+        cluster gets a warning.
+      - A migration that was approved with an earlier release and without the proxy
+        or self-repair has a new fingerprint. Approve its plan again.
+      - 'A run that would send secrets to a new host is refused unless SSH checks
+        its host key. That is a migration or a membership change, including ``preflight``
+        and ``plan``, and ``restore`` and ``remove``. AWX has the check off by default:
+        add the variables from "Host keys" in ``awx/README.md``. Elsewhere, stop using
+        ``host_key_checking = false`` and ``StrictHostKeyChecking=no`` or ``accept-new``.
+        Or set ``evnode_accept_unverified_hosts`` to ``true``.'
+      - AWX - ``awx/controller.yml`` no longer has your site's values. Move them to
+        ``awx/site.yml``, add the SSH host keys, and run ``awx/load.yml``, which keeps
+        your schedules and grants. See ``awx/README.md``, "Update". Each template
+        now runs its own playbook in ``playbooks/``.
+      - AWX - in a workflow, ``evnode_program`` and ``evnode_execution_program`` need
+        their checksums also if they are files.
+      - An action beside a stage, such as ``--tags rollback,plan`` or ``--tags status,verify``,
+        is refused. It used to run both. Run them one after the other, and preview
+        an action with ``--check``.
+      - An edit of an execution client's chain file is now a pending restart, and
+        ``restart`` applies it. The run refuses an edit that only some members have,
+        or that changes block 0, an active rule or one that is about to activate.
+        Make the files equal, or pass the right one in ``evnode_execution_chain_file``.
+      - An unknown ``evnode_`` variable in the inventory stops every run that changes
+        something, except ``repair`` and ``rollback``, which then apply no changed
+        setting. Correct the names that ``status`` reports as ``unknown-setting``,
+        and give your own variables another prefix.
+      - If the inventory gives a host the name, address or node ID of another member,
+        the health is ``degraded``, with the reason ``inventory-mismatch`` and the
+        correct entries. It used to be ``healthy``, with each member under the other's
+        name. ``repair`` then only starts stopped members, and all other runs are
+        refused.
+      - No cluster is created if ``nft`` is missing, or the test of the Raft firewall
+        fails. Install nftables. If your own firewall restricts the Raft port, set
+        ``evnode_close_raft_ports`` to ``false``. An existing cluster gets a warning.
+      - 'On an EVM chain, a copy of the block store now includes the execution client''s
+        data without ``evnode_execution_service``, and ``evnode_seed: auto`` can choose
+        it. Open the port after ``evnode_copy_port`` too, or set ``evnode_seed: follow``.
+        If the data cannot be copied, the new members execute all blocks.'
+      - Only ``restart`` now restarts a running execution client whose binary was
+        replaced. ``repair`` and a migration did so too, without testing that binary.
+        After you install a binary yourself, run ``restart``.
+      - Preflight refuses a pruned EVM chain whose execution client data cannot be
+        copied (``client-history-pruned``). This was a warning, and the new members
+        could not catch up. Correct the cause that the check names.
+      - The block store of a member moves from ``data.store`` to ``data/cluster``,
+        so that an archive of ``config`` and ``data`` contains the chain. That takes
+        one restart of each node, so run ``repair`` and then ``restart``. Then save
+        ``data`` instead of ``data.store``. A backup job that still names ``data.store``
+        fails. A host without the immutable attribute keeps ``data.store``, and ``status``
+        names it.
+      - The controller needs Python 3.15 and ansible-core 2.22. A migration with an
+        older ansible-core is refused. Create the virtual environment again with Python
+        3.15, install ``requirements.txt``, and rebuild the execution environment
+        of AWX. The members keep their Python.
+      - The fingerprint of a migration no longer depends on the order of the inventory.
+        If yours does not list the sequencer first and the joiners in alphabetical
+        order, run ``plan`` again, and approve the new fingerprint.
+      - The health is ``degraded``, with the reason ``inventory-mismatch``, while
+        ``evnode_address`` or ``evnode_node_id`` differs from the cluster's.
+      - The migration of a chain with forced inclusion is refused, because a failover
+        can stop it for hours. Remove ``da.forced_inclusion_namespace``, or set ``evnode_accept_forced_inclusion``
+        to ``true``. An existing cluster gets a warning.
+      - The module ``handover`` fails unless the handover is committed. Set ``require_commit=false``
+        if your playbook evaluates the receipt.
+      - The modules ``follow_progress``, ``node_status_info``, ``run_lock``, ``secret_files``
+        and ``sequencer_info`` are now internal, and can change in any version. For
+        the state of a cluster in a playbook of your own, run ``status`` with ``evnode_status_file``.
+      - The services and ``status`` read the DA address and token from a record beside
+        a member's ``evnode.yaml``, and no longer follow a manual edit of that file.
+        Set them in ``evnode_config_overrides``, and run ``restart``.
+      - The setting of an action after ``-e``, such as ``evnode_program`` without
+        ``restart``, is refused instead of ignored. If you pass one file of variables
+        to every run, move settings such as ``evnode_backup_dir`` to the inventory.
+      - '``EvnodeDaBacklog`` no longer falls back to the included height. Upgrade
+        the members before you load the alert rules.'
+      - '``adopt`` now recreates containers where it used to refuse and print the
+        changes, and ``migrate`` recreates a full node beside an adopted sequencer
+        that lacks a member as a peer. Both append a marked block to the project''s
+        override file. To keep making these changes by hand, set ``evnode_edit_compose:
+        false``. Lines that you have merged by hand stay as they are, and the undo
+        still prints those to remove.'
+      - '``adopt`` refuses if ufw or firewalld has no rule for a port that the sequencer''s
+        containers publish, because the unit would lose those clients. Run the printed
+        command, or add a rule of your own for that port.'
+      - '``backup`` is refused if it would leave a disk of the member below the limit
+        of ``disk-full``. Delete old backups, or set ``evnode_backup_dir`` to another
+        disk.'
+      - '``backup`` writes its backup and then fails until the inventory sets ``evnode_backup_secrets``.
+        Before your next scheduled backup, set it to ``encrypted`` and give the job
+        a Vault password, or to ``false`` if you keep the secrets elsewhere. ``true``
+        still includes them unencrypted.'
+      - '``data/!fence`` on a member is immutable. A recursive ``chown``, ``chmod``
+        or ``rm`` of the node''s home reports an error for it. Before you wipe a member,
+        run ``chattr -i`` on that file.'
+      - '``evnode_client_proxy`` is now ``true`` by default. A cluster without the
+        proxy is ``degraded``, and its next ``migrate`` installs HAProxy and resets
+        open connections once. Open port 9310 and your client ports between the members
+        first. If your own load balancer follows the leader, set ``evnode_client_proxy``
+        to ``false``. Deleting the setting no longer removes the proxy after a rollback.'
+      - '``evnode_copy_port`` is now 5100 by default, and ``0`` selects that port
+        instead of a random one. If 5100 or 5101 is in use, set another port. The
+        check ``copy-port-filtered`` is gone, because ``port-filtered`` covers it.'
+      - '``evnode_proxy_local_filters`` is now ``true`` by default. An installed proxy
+        keeps its value. For a new proxy on an EVM chain, make your load balancer
+        sticky, or set it to ``false``.'
+      - '``evnode_seed: auto`` uses the corrected estimate, so it copies from about
+        43,000 blocks instead of 84,000, and from about 9,000 on an EVM chain. A copy
+        stops its source for some seconds. To avoid that, set ``evnode_seed: follow``.
+        Otherwise approve a pending plan again.'
+      - '``evnode_self_repair`` is now ``true`` by default, so a member may restart
+        its own node or execution client. The next ``migrate`` installs it, and needs
+        port 9310 between the members. To do without, set it to ``false``.'
+      - '``migrate`` installs the proxy on the loopback ports of an adopted execution
+        client without ``evnode_proxy_ports``. On an adopted chain that has no proxy
+        yet, open port 9311 between the members, or set ``evnode_client_proxy`` to
+        ``false``.'
+      - '``restart``, ``lead``, ``maintenance``, ``backup``, ``rebuild``, ``rotate``,
+        ``drill`` and the copy for a new member refuse to stop a node if the quorum
+        would then depend on a member that could not restart or take over, or on members
+        that do not reach each other. Fix what ``status`` reports first.'
+      - '``restart``, ``repair``, ``rebuild``, ``resume`` and ``migrate`` replace
+        the chain file of a member that lacks the cluster''s rules, also if you have
+        installed its execution client yourself. If another tool manages that file,
+        give it the current one.'
+      - '``restore`` needs ``evnode_restore_sha256`` for a backup. If you have not
+        kept the checksum, set it to ``none``.'
+      - '``status`` and ``verify`` fail with the new reason ``fork`` if members differ
+        in more than one block, or if a block that only some of them have was published,
+        or may have been. Both say which history the DA layer got first. ``rebuild``
+        and an unforced ``rollback`` refuse to discard it. Before you upgrade, rebuild
+        every member that is reported as ``second-history``: an orphaned block that
+        the DA node has pruned can no longer be told from a fork.'
+      - '``status`` is ``degraded`` if a running member would not start again (``cannot-restart``,
+        ``not-enabled``, ``tool-missing``), and for ``clock-offset``, ``path-mtu``,
+        ``raft-timings`` and a ``slow-disk`` whose flushes are too slow for a failover.
+        After the upgrade, run ``status`` once and follow its remedies, before a job
+        relies on ``evnode_fail_on_degraded``.'
+      bugfixes:
+      - A Celestia node that has lost its peers is no longer reported as reset (``da-history-lost``).
+      - A comment, a blank line or CRLF line ends in a member's ``evnode.yaml`` no
+        longer hide its Raft peers and its P2P port from the checks.
+      - A cutover or rollback of a lazy chain, or of one with more than 5 s between
+        blocks, lost the transactions that were accepted last. Such a chain is now
+        drained too, so its clients wait or are refused during the handover.
+      - A damaged record that a run does not need, such as the last handover's receipt,
+        no longer makes a host unreadable or prevents a rollback.
+      - A forced rollback no longer waits for its target to fetch the blocks of another
+        history.
+      - A fork is no longer reported as an orphaned block, with the advice to rebuild
+        the holder of the original history.
+      - A full ZFS pool below a small dataset, and a full project quota of XFS or
+        ext4, are reported as ``disk-full``.
+      - A leader with a slow disk keeps its clients, and the watch service no longer
+        triggers elections for it.
+      - A list of members may have spaces after its commas.
+      - A member that booted with an empty Raft directory, as when its volume was
+        not mounted, could fork the chain together with a lagging member.
+      - A rollback made a frozen DA-included height permanent, so the single sequencer
+        stopped pruning. If the target prunes and all members are in sync, the rollback
+        now repairs that height first, which can take some minutes. It continues with
+        a warning if the repair fails.
+      - A sequencer in a container without a published RPC port is no longer reported
+        as ``production-unknown``.
+      - A wrong clock on a member or on the controller no longer changes whether a
+        member is in sync, whether blocks are being produced, whether a port is closed,
+        or whether a rollback notices another signer. It no longer fails a drill.
+      - AWX - reports name the AWX user and job, and the advice after a cancelled
+        or failed job no longer assumes a command line.
+      - AWX - the manual's text for a notification is one that AWX accepts.
+      - After a clock had stepped back, ``/leader`` returned 200 on leaders that could
+        not produce a block, and the transactions that they accepted were lost. The
+        proxy now holds or refuses these requests.
+      - An installed or adopted reth on an IPv6 member gets ``--addr=::``, so that
+        it can be peered. For any other reth, preflight and ``status`` print that
+        flag.
+      - If the configuration of a replacement for a lost member could not be written,
+        the other members went on with the next stage. The run now stops.
+      - If the inventory lacks a member, runs print its name and address, and no longer
+        recommend a command that is refused.
+      - Members with IPv6 addresses dialed a P2P port on which nothing listened, so
+        the migration failed after preflight had passed. Preflight now refuses a sequencer
+        that does not listen at its member address (``p2p-other-address``), and reports
+        a firewall that rejects its P2P port.
+      - On a busy host, a membership change could be refused with ``client-port-filtered``
+        for port 9311, although no firewall blocked it.
+      - On a host with ufw, the Compose changes that ``adopt`` prints cut the other
+        containers off. Its refusal now begins with the firewall rule. Approve a pending
+        plan of ``adopt`` again.
+      - On an overloaded host, the handover's watchdog could expire during its first
+        steps, which aborted the cutover.
+      - Preflight no longer advises to open the client proxy's ports in a firewall
+        when the cause is a wrong ``evnode_address``.
+      - Preflight refuses members with different IP versions (``mixed-ip-versions``),
+        which could not reach each other's services.
+      - Reordering the hosts of the inventory no longer changes ``raft.peers`` or
+        the services, and asks for no restart.
+      - The alerts ``EvnodeNoBlock``, ``EvnodeProxyNotServing`` and ``EvnodeUnguarded``
+        no longer compare a member's clock with that of Prometheus. Load the new rules
+        to get this fix.
+      - The cache of ZFS counts as available memory. It caused ``memory-low``, and
+        needless restarts by self-repair.
+      - The fault tolerance no longer counts a member that could not restart or take
+        over, and holds whichever members fail.
+      - The manual's Compose override for an ev-toolbox full node no longer passes
+        a flag that keeps ev-reth 0.2.2 from starting.
+      - The node and its execution client now wait for the mounts of their data, also
+        for those with ``nofail`` or ``_netdev``.
+      - The notice ``execution-version-differs`` also compares the checksums of the
+        running binaries, because ev-reth reports only the version of reth.
+      - The output by stages shows the cause of a failure in a loop, instead of "One
+        or more items failed".
+      - The plan assumed that new members fetch 700 blocks per second, nine times
+        the rate that was measured for a long chain. Its estimate now depends on the
+        chain's length and kind, and it recommends a copy if that is much faster.
+      - The proxy's own port, 9311 by default, answered 403 to everything if the execution
+        client's ``--ws.port`` was lower than its ``--http.port``, as after ``adopt``
+        of an ev-toolbox stack. It now reads both ports from the client's flags. Run
+        ``repair``.
+      - The remedy for a missing Raft directory is no longer to restore it, which
+        can make a member vote twice.
+      - The time left of a sync allows for the blocks that the chain adds meanwhile.
+      - With renamed hosts, ``repair`` started no member of a stopped chain, and ``status``
+        blamed the client proxy.
+      - Without execution client peering, a drain left a backlog of more than about
+        two blocks in the former leader's pool. It now waits for that backlog until
+        its timeout, and warns of the rest.
+      - '``adopt`` and its undo wait until the execution client''s pool is included
+        before they restart it. ev-reth 0.3 and 0.4 lost that pool.'
+      - '``adopt`` warns of the transaction pool of every reth that has to be recreated.
+        It omitted that for ev-reth 0.2.2, and for 0.3 and 0.4, which do not save
+        their pool. The manual no longer recommends a restart to release a stuck pool.'
+      - '``rebuild`` tests the ports of the copy before it moves the member''s data
+        aside.'
+      - '``restart`` refuses an unknown name in reth''s ``--http.api`` or ``--ws.api``
+        before any restart. The first member''s execution client used to stay down.'
+      - '``restore`` accepts the paths that ``adopt`` has chosen. With the backup''s
+        checksum, it asks for no confirmation of unusual paths.'
+      - '``restore`` refuses a chain file that drops or changes the backup''s rules.
+        An outdated file used to remove a scheduled fork.'
+      - '``status`` names a slow disk and a path that drops large packets. It used
+        to report a silent or lagging member, and to advise checking a Raft port that
+        was open.'
+      major_changes:
+      - A backup contains both binaries with their libraries, the chain file, and
+        the execution client's flags. With the backup's checksum, ``restore`` builds
+        a blank host from it, and no longer needs ``evnode_program`` or an installed
+        execution client.
+      - AWX - ``awx/load.yml`` loads the project, the inventory, the templates, two
+        teams with their permissions, and disabled schedules for status and backup.
+        It turns the check of SSH host keys on for every job.
+      - 'AWX - the workflow "evnode: check, approve, upgrade" installs binaries only
+        after an administrator has approved their checksums. There are templates for
+        ``adopt``, ``drill`` and ``remove``, and every template that changes something
+        offers check and diff mode.'
+      - Hosts in the optional inventory group ``evnode_load_balancers`` get a sticky
+        load balancer for HTTP and WebSockets, on ``evnode_load_balancer_port``. It
+        follows membership changes, rollbacks and the uninstall.
+      - With ``evnode_rpc_port``, every member's proxy serves other hosts, so nginx
+        is needed only for TLS. ``migrate`` first removes the API ``admin`` from the
+        execution clients that the collection has installed or adopted, and refuses
+        any other client that serves it.
+      - '``adopt`` makes the changes to the Compose projects itself, tests each neighbour''s
+        connection from its container, and puts the projects back if a step fails.
+        Its undo restores the files. It also gives an adopted reth the flags that
+        a cluster needs.'
+      - '``evnode_backup_secrets: encrypted`` puts the signing key and the other secrets
+        into the backup, encrypted with Ansible Vault.'
+      - '``migrate`` gives a full node in the Compose projects of an adopted host
+        all members as peers, also after a membership change.'
+      - '``restart -e evnode_execution_chain_file=FILE`` schedules a hard fork. It
+        tests the chain file on all members, rolls it out like a new binary, and reverts
+        all members if one fails before the activation.'
+      - '``status`` compares the chain rules that the execution clients have loaded,
+        including ev-reth''s ``evolve`` settings. A difference is ``degraded``, with
+        the reason ``chain-rules-differ``. The new alert ``EvnodeChainRulesDiffer``
+        uses the metric ``evnode_ha_client_rules``. Run ``repair`` to update the members''
+        services, and install the new alert rules.'
+      minor_changes:
+      - A leader is drained before ``systemctl stop``, ``systemctl restart`` or a
+        reboot by hand, so it loses no accepted transaction. The new unit ``evnode-drain-<unit>.service``
+        does that. With 1 s blocks, such a stop takes about 3 s longer.
+      - A member may have a portable build of Python, such as conda's. The check ``python-incomplete``
+        is gone.
+      - A run that fails because of the chain's health fails on the members that cause
+        it, which AWX and the recap then show.
+      - AWX - the execution environment no longer contains the collection, and needs
+        no rebuild for each release.
+      - 'AWX - the survey of "evnode: status" has ``evnode_fail_on_degraded``, so
+        a schedule can alert on a degraded chain.'
+      - Each host has the number of its data format. A run upgrades the records, units
+        and services of an older host directly after it has acquired the run lock,
+        and refuses a host with a newer format. ``status``, ``plan``, ``--check``
+        and a rollback need no upgrade. Do not run an older version of the collection
+        on an upgraded host.
+      - HAProxy is installed before the initial sync, and preflight tests the watch
+        port also without a proxy.
+      - Hosts can be renamed in the inventory. Each keeps the Raft node ID that its
+        host has, until the next cluster is created. ``status`` has the notice ``hosts-renamed``
+        until ``repair`` has given the services the new names.
+      - Hosts compile the files of a module once instead of twice, and ``lead`` needs
+        one round of calls fewer.
+      - If ufw or firewalld blocks a port, preflight ends with the commands that open
+        all ports between the members.
+      - On Debian, Ubuntu and the RHEL family, ``migrate`` installs missing tools
+        such as nftables, iproute2 and ping, also on an existing cluster, and then
+        repeats preflight. The plan lists the packages for each host. They no longer
+        cause ``tool-missing``.
+      - Preflight no longer reports ``binary-unverified`` for every EVM chain, or
+        ``da-unchecked`` for a chain whose DA node has no accounts, such as ``local-da``.
+        ``adopt --check`` no longer ends with a note that recommends ``preflight``.
+      - Preflight takes less CPU time on the controller for a large cluster. With
+        15 members, its checks took several seconds.
+      - The client proxy's configuration, units and nftables rules come from templates
+        in ``roles/clients/templates/``.
+      - The execution client's unit is also found behind a proxy, and for a ``restore``.
+      - The manual has one page per topic. The rare cases of a task are at the end
+        of its page, and the upgrade steps of each release are in this changelog.
+      - The manual says that an upgrade from ev-reth 0.2.2 needs a halt, and at which
+        stops a release of ev-reth loses its pool.
+      - The new reason ``records`` reports a member whose record of its Raft peers
+        and DA settings is missing or damaged.
+      - The plan names the execution client's unit on each member, and says whether
+        self-repair may restart it.
+      - The request with the user agent ``evnode-probe`` has 9 kB of headers.
+      - '``--list-tasks`` shows the tasks of the main roles. Outage recovery, the
+        handover, the services, the halt and the removal have roles of their own,
+        so task names have new prefixes.'
+      - '``/evnode-proxy-health`` and ``evnode_ha_proxy_serving`` fail on a member
+        that loses large packets to or from the leader, or whose running node no longer
+        receives the Raft log. ``/in-sync`` fails in the second case too.'
+      - '``backup`` lists everything that a restore needs besides the backup, and
+        ``restore`` names all missing inputs in one error.'
+      - '``restore`` generates the JWT secret if it installs the execution client,
+        and needs no environment file that set no variable.'
+      release_summary: "**This release has breaking changes.** The next section lists
+        all of them. These affect most installations:\n\n* The controller needs Python
+        3.15 and ansible-core 2.22.\n* The client proxy and self-repair are on by
+        default.\n* A member's block store moves from ``data.store`` to ``data/cluster``,
+        so your own backup jobs need a change.\n* ``backup`` fails until you have
+        set ``evnode_backup_secrets``.\n* Unknown settings, and new hosts whose SSH
+        host key is not checked, are refused.\n* ``status`` is ``degraded`` in more
+        cases, such as a member that would not start again.\n\n**Upgrade soon:** with
+        1.5.0, a member that boots without its Raft directory can fork the chain.\n\nTo
+        upgrade from 1.5.0:\n\n1. Still with 1.5.0, run ``status``, and rebuild every
+        member that it reports as ``second-history``.\n2. Create the controller's
+        virtual environment again with Python 3.15, and install this version. Turn
+        SSH host key checking on if it is off.\n   In AWX, follow \"Update\" in ``awx/README.md``.\n3.
+        Run ``status``, which changes nothing. Correct the names that it reports as
+        ``unknown-setting``. If the members have IPv6 addresses, give\n   your full
+        nodes the peers that it prints.\n4. In the inventory, set ``evnode_backup_secrets``
+        to ``encrypted`` or ``false``. If you have edited the DA address or token
+        on a member, put it into\n   ``evnode_config_overrides``.\n5. Turn off what
+        you do not want: ``evnode_client_proxy`` if your own load balancer follows
+        the leader, ``evnode_self_repair``, and\n   ``evnode_edit_compose`` if runs
+        must not change your Compose projects.\n6. Between the members, open ports
+        9310, 5100 and 5101, and your client ports. If a client port listens on loopback
+        only, as after ``adopt``, also\n   open 9311.\n7. Run ``repair``. It updates
+        the units and services, and restarts the followers one at a time. You cannot
+        return to 1.5.0 afterwards.\n8. Run ``status``, and review what it reports
+        as ``restart-pending``, because that now includes edits of an execution client's
+        unit and chain file.\n   Then run ``restart``, which restarts the leader.\n9.
+        In your own backup jobs, save ``data`` instead of ``data.store``, except on
+        a host that ``status`` names. If ``adopt`` has moved a sidecar of your\n   execution
+        client, list its mounts (``docs/operate/backup.md#sidecars``).\n10. If ``status``
+        reports ``not-installed`` for your cluster, run ``migrate``. It installs the
+        proxy and self-repair, resets open connections once, and\n    restarts no
+        node. On an EVM chain, make your load balancer sticky first. Skip this step
+        after a rollback, because it would start a migration.\n11. Load the alert
+        rules and the dashboard again.\n12. Run ``status``, and follow its remedies.
+        Approve any pending plan again, and check your scripts against the breaking
+        changes.\n"
+      removed_features:
+      - An approval of 1.3.0 or older for a membership change or a replacement is
+        no longer accepted. Approve its plan again.
+      - Ansible no longer names a replacement for the modules that 1.0.0 has removed.
+      - Delete these settings of 0.1.0, which had no effect any more - ``evnode_agree_timeout``,
+        ``evnode_anchor``, ``evnode_anchor_port_offset``, ``evnode_arm_timeout``,
+        ``evnode_config_dir``, ``evnode_follow_lag``, ``evnode_freeze_timeout``, ``evnode_raft_timing_profile``,
+        ``evnode_require_all``, ``evnode_resume_timeout``, ``evnode_soak`` and ``evnode_state_dir``.
+      - The setting names of 0.1.0 are refused as unknown. In ``evnode_config_overrides``,
+        use ``raft.raft_dir`` for ``evnode_raft_dir``, ``raft.snap_count`` for ``evnode_raft_snap_count``,
+        ``raft.snapshot_threshold`` for ``evnode_raft_snapshot_threshold``, ``raft.trailing_logs``
+        for ``evnode_raft_trailing_logs``, and keys such as ``raft.heartbeat_timeout``
+        for ``evnode_raft_timings``. Replace ``evnode_report_dir`` with the environment
+        variable ``EVNODE_REPORT_DIR``, and the value ``copy_then_follow`` of ``evnode_seed``
+        with ``copy``.
+      security_fixes:
+      - The path of a URL, where hosted DA nodes have their token, is masked in output,
+        diffs and reports. If your chain has such a URL, approve a pending plan again,
+        and replace a token that is in a stored log.
+    fragments:
+    - 2.0.0.yml
+    - awx-load.yml
+    - changed-hosts.yml
+    - clear-requests.yml
+    - complete-backups.yml
+    - compose-projects.yml
+    - controller.yml
+    - degraded-hosts.yml
+    - ev-reth-versions.yml
+    - forks-and-clocks.yml
+    - found-client.yml
+    - hard-fork.yml
+    - identity.yml
+    - ipv6-zfs-and-backlog.yml
+    - late.yml
+    - many-members.yml
+    - old-names.yml
+    - output-2.yml
+    - packages-and-firewall.yml
+    - planned-stops.yml
+    - records.yml
+    - reset-probe.yml
+    - roles-and-templates.yml
+    - rollback-da.yml
+    - rpc-address.yml
+    - safe-defaults.yml
+    - safety.yml
+    - speed.yml
+    - stalled-da-node.yml
+    - start-check.yml
+    - store-directory.yml
+    - websocket-port.yml
+    modules:
+    - description: Change the Docker Compose projects around an adopted sequencer
+      name: compose_projects
+      namespace: ''
+    - description: Read a sample of a host's blocks, and find out which block the
+        DA layer got first
+      name: fork_info
+      namespace: ''
+    - description: Inspect the host of a load balancer, or send it requests
+      name: load_balancer_info
+      namespace: ''
+    - description: Compare and transfer the chain file of a member's execution client
+      name: member_chain_file
+      namespace: ''
+    - description: Create or discard a member's Raft state
+      name: member_raft
+      namespace: ''
+    - description: Remove what a cluster or the collection has left on a host
+      name: member_removal
+      namespace: ''
+    - description: Install a member's services, or find out what is outdated
+      name: member_services
+      namespace: ''
+    - description: Set up the account and the systemd unit of a member's node
+      name: member_unit
+      namespace: ''
+    plugins:
+      filter:
+      - description: Quote a value for an HAProxy configuration
+        name: haproxy_quote
+        namespace: null
+      - description: Quote a value for an nftables script
+        name: nftables_quote
+        namespace: null
+      - description: Quote a value for a systemd unit
+        name: systemd_quote
+        namespace: null
+    release_date: '2027-01-09'

@@ -1,22 +1,23 @@
 ---
 title: evnode.sequencer_ha
-changelog_filename_template: ../CHANGELOG.rst
 changes_file: changelog.yaml
 changes_format: combined
-keep_fragments: true
+keep_fragments: false
 mention_ancestor: true
 new_plugins_after_name: removed_features
 notesdir: fragments
-output_formats:
-  - md
+output:
+  - file: CHANGELOG.md
+    format: md
+    global_toc_depth: 1
 prelude_section_name: release_summary
 prelude_section_title: Release Summary
 sections:
+  - [breaking_changes, Breaking Changes / Porting Guide]
+  - [removed_features, Removed Features]
   - [major_changes, Major Changes]
   - [minor_changes, Minor Changes]
-  - [breaking_changes, Breaking Changes / Porting Guide]
   - [deprecated_features, Deprecated Features]
-  - [removed_features, Removed Features (previously deprecated)]
   - [security_fixes, Security Fixes]
   - [bugfixes, Bugfixes]
   - [known_issues, Known Issues]

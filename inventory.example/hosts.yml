@@ -16,3 +16,8 @@ all:
               ansible_host: 10.0.0.2
             node-3:
               ansible_host: 10.0.0.3
+    # Optional: hosts that give clients one RPC address, on port 8545. They get HAProxy, and must not be members.
+    # evnode_load_balancers:
+    #   hosts:
+    #     lb-1:
+    #       ansible_host: 10.0.0.4

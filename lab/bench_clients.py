@@ -4,7 +4,7 @@
 
 """`python -m lab.bench_clients`: measure what a client of the proxy sees during each operation, and the proxy's cost.
 
-It needs LAB_PACKAGES=haproxy. On an EVM chain, a fourth host is a full node that also gets transactions.
+On an EVM chain, a fourth host is a full node that also gets transactions.
 """
 
 from __future__ import annotations
@@ -39,8 +39,7 @@ class Bench:
     def __init__(self, lab: Settings) -> None:
         self.lab, self.members, self.failed = lab, list(lab.hosts[:3]), 0
         self.waits: dict[str, list[float]] = defaultdict(list)
-        client = {"evnode_execution_service": execution.UNIT} if execution.is_enabled() else {}
-        self.controller = Controller(lab, OUTPUT_DIR, settings={"evnode_client_proxy": True, **client})
+        self.controller = Controller(lab, OUTPUT_DIR)
         self.controller.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, self.members)), encoding="utf-8")
 
     def run(self, name: str, *arguments: str) -> str:

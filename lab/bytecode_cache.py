@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Let a host compile the files of Ansible's module archives once, instead of at every module call."""
+"""Let a host compile the files of Ansible's module archives and of root's zipapps once, instead of at every start."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _HOOK = """
 import _imp, marshal, os, zipimport
 
 def compile_once(path, source, *rest, compile_source=zipimport._compile_source):
-    if os.geteuid() or "_payload.zip/" not in path:
+    if os.geteuid() or not ("_payload.zip/" in path or ".pyz/" in path):
         return compile_source(path, source, *rest)
     entry = "/run/lab-bytecode/" + _imp.source_hash(0, source).hex()
     try:

@@ -45,7 +45,10 @@ TESTS_BY_FILE: dict[str, list[str]] = {
         for name, tests in {
             "after": "after receipt",
             "client_ahead": "client_ahead",
+            "first_leader": "first_leader host after runtime",
+            "freeze": "host old_nodes runtime client_ahead",
             "host": "host first_leader after old_nodes runtime client_ahead",
+            "intake": "host after runtime",
             "node": "node host after old_nodes",
             "election": "election host",
             "launch": "launch",

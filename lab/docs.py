@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import OK, RULES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import RULES, WARN
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import catalog, verify
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health import da as da_health
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import preflight
@@ -27,35 +27,40 @@ DOCS = Path(__file__).parents[1] / "docs"
 _BEGIN, _END = re.compile(r"<!-- `make docs` writes .*? -->\n"), "<!-- end -->\n"
 # These modules declare the rules when they are imported.
 DECLARED_BY = (da_health, preflight, verify)
-SELF_EXPLANATORY = (
-    "address-not-on-host", "bad-address", "bad-flag", "bad-node-id", "bad-setting", "binary-missing",
-    "binary-not-executable", "binary-replaced", "binary-without-raft", "chain-stalled", "copy-port-filtered",
-    "da-address-missing", "disk-full", "duplicate-address", "duplicate-node-id", "duplicate-peer-id",
-    "environment-file-missing", "environment-file-unread", "ev-abci", "even-members", "execution-ahead",
-    "execution-flags", "execution-genesis", "execution-kind", "execution-refused", "execution-space", "execution-unit",
-    "few-inodes", "genesis-missing", "half-copied", "home-unknown", "host-in-both-groups", "host-in-no-group",
-    "host-unread", "jwt-differs", "jwt-file-missing", "jwt-file-unreadable", "lazy-interval", "light-node",
-    "memory-full", "network-unread", "no-exec", "no-route", "no-sequencer", "no-sudo", "no-systemd", "node-key-missing",
-    "node-key-replaced", "not-aggregator", "not-evnode", "other-account", "other-architecture", "other-chain",
-    "other-listener", "other-program", "p2p-elsewhere", "p2p-on-loopback", "passphrase-file-unreadable", "path-mtu",
-    "port-filtered", "port-taken", "port-used-twice", "proxy-host-unfit", "python-incomplete", "python-too-old",
-    "raft-port-clash", "raft-port-range", "raft-timings", "read-only", "rpc-silent", "seed-source", "sequencer-unread",
-    "setting-range", "several-sequencers", "signer-locked", "signer-missing", "signer-not-proposer", "store-elsewhere",
-    "systemd-too-old", "too-few-members", "unit-changed", "unit-file-writable", "unit-inactive", "unit-missing",
-    "unit-name-taken", "unit-not-loaded", "unknown-chain", "unreachable", "yaml-unreadable",
-)  # fmt: skip
-"""Preflight errors whose row would only repeat their message or another page. The report prints their reason."""
+LISTED_ERRORS = (
+    "based-sequencer",
+    "catchup-timeout",
+    "client-history-pruned",
+    "directory-refused",
+    "environment-file-differs",
+    "environment-file-pattern",
+    "exec-prefix",
+    "execution-shared",
+    "file-refused",
+    "namespace-missing",
+    "network-file-system",
+    "no-network-namespace",
+    "passphrase-file-missing",
+    "path-outside-home",
+    "promotable",
+    "raft-already-on",
+    "raft-off",
+    "secret-credential",
+    "secret-in-memory",
+    "several-commands",
+    "started-by-script",
+    "yaml-broken",
+)
+"""The errors that describe an unsupported setup, or that a page links to. Any other needs only its printed remedy."""
 
 
 def checks() -> Iterator[str]:
-    """Yield a table of the checks that can fail, a list of the self-explanatory ones, and the multi-step remedies."""
+    """Yield a table of the checks that an operator has to weigh or plan for, and the multi-step remedies."""
     yield "\n| Check | Severity | Why it matters |\n|---|---|---|\n"
-    rules = sorted(rule for rule in RULES.values() if rule.severities != (OK,) and rule.id not in SELF_EXPLANATORY)
+    rules = sorted(rule for rule in RULES.values() if WARN in rule.severities or rule.steps or rule.id in LISTED_ERRORS)
     for rule in rules:
         anchor = f"[`{rule.id}`](#{rule.id})" if rule.steps else f'<a id="{rule.id}"></a>`{rule.id}`'
         yield f"| {anchor} | {', '.join(rule.severities)} | {rule.why} |\n"
-    yield "\nThe remaining checks are preflight errors that their message explains:\n\n"
-    yield ",\n".join(f'<a id="{name}"></a>`{name}`' for name in SELF_EXPLANATORY) + ".\n"
     yield from (f"\n### {rule.id}\n\n{rule.steps}\n" for rule in rules if rule.steps)
     yield "\n"
 

@@ -17,7 +17,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import yaml
 
@@ -30,10 +30,8 @@ BOOT_TIMEOUT_S = 60.0
 # An interrupted run removes a lab both from its main thread and from the scenario's thread.
 _DOWN_LOCK = threading.Lock()
 
-_T = TypeVar("_T")
 
-
-def run_on_each(hosts: Iterable[Host], action: Callable[[Host], _T]) -> list[_T]:
+def run_on_each[T](hosts: Iterable[Host], action: Callable[[Host], T]) -> list[T]:
     """Run an action on several hosts in parallel. The first error is raised after all have finished."""
     with concurrent.futures.ThreadPoolExecutor(max_workers=MAX_HOSTS) as pool:
         return list(pool.map(action, hosts))

@@ -40,7 +40,7 @@ def start_time(pid: int) -> int | None:
     """Return the start time of a running process, or None if it is dead or a zombie."""
     try:
         state, _parent, start = parse_stat(Path(f"/proc/{pid}/stat").read_text(encoding="ascii", errors="replace"))
-    except (OSError, IndexError, ValueError):
+    except OSError, IndexError, ValueError:
         return None
     return None if state in "ZX" else start
 
@@ -97,7 +97,7 @@ def find_running(record: Path) -> ProcessRecord | None:
     try:
         data = json.loads(record.read_text(encoding="utf-8"))
         found = ProcessRecord(int(data["pid"]), int(data["start"]))
-    except (OSError, ValueError, KeyError, TypeError):
+    except OSError, ValueError, KeyError, TypeError:
         return None
     return found if found.alive() else None
 

@@ -38,7 +38,7 @@ _EVM = ("adopt", "evm", "large_data", "manual", "toolbox")
 _GETH_LOCK = threading.Lock()
 _GETH_TIMEOUT_S = 3600
 # What CI runs. The others have to be named, or need --extended.
-REGULAR = ("evm", "gates", "history", "migrate", "power", "proxy", "recovery", "released", "settings")
+REGULAR = ("adopt", "default", "evm", "gates", "history", "migrate", "power", "proxy", "recovery", "released")
 # Start the longest scenarios first, so that the suite does not wait for a long one at the end.
 _LONGEST = (
     "advice", "toolbox", "manual", "first_host", "recovery", "large_data", "adopt", "running", "chaos", "ports",

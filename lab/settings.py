@@ -157,7 +157,7 @@ def read_manifest(path: Path) -> dict[str, Any] | None:
     """Return the parameters that an existing lab was created with, or None if there is no lab."""
     try:
         data: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
-    except (OSError, ValueError):
+    except OSError, ValueError:
         return None
     return data
 

@@ -11,11 +11,8 @@ import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 from lab.errors import LabError
-
-_T = TypeVar("_T")
 
 
 def run(
@@ -67,11 +64,11 @@ def wait_for(what: str, probe: Callable[[], str | None], *, timeout: float, inte
         time.sleep(interval)
 
 
-def cache_until_resized(path: Path, read: Callable[[], _T]) -> Callable[[], _T]:
+def cache_until_resized[T](path: Path, read: Callable[[], T]) -> Callable[[], T]:
     """Cache the result of `read` until the size of the file changes, so that polling does not take the hosts' CPU."""
-    last: list[tuple[int, _T]] = []
+    last: list[tuple[int, T]] = []
 
-    def latest() -> _T:
+    def latest() -> T:
         size = path.stat().st_size if path.exists() else 0
         if not last or last[0][0] != size:
             last[:] = [(size, read())]

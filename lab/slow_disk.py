@@ -9,18 +9,18 @@ import contextlib
 import shutil
 import signal
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from lab import machine
 from lab.errors import LabError
-from lab.settings import Settings
+from lab.settings import Host, Settings
 
 _CALLS = "fsync,fdatasync,msync,sync_file_range"
 
 
 @contextlib.contextmanager
-def delay_fsync(lab: Settings, seconds: float) -> Iterator[None]:
-    """Delay every fsync of the running nodes by `seconds`. Nodes that start later are not affected."""
+def delay_fsync(lab: Settings, seconds: float, hosts: Sequence[Host] = ()) -> Iterator[None]:
+    """Delay every fsync of the nodes on `hosts` (default: all) by `seconds`. Nodes that start later are unaffected."""
     if not seconds:
         yield
         return
@@ -29,7 +29,7 @@ def delay_fsync(lab: Settings, seconds: float) -> Iterator[None]:
         raise LabError("expected strace, which delays the writes, found none: apt-get install strace")
     tracers = []
     try:
-        for host in lab.hosts:
+        for host in hosts or lab.hosts:
             # strace follows threads, but a unit may have several processes, and each needs its own tracer.
             for pid in machine.pids(host, f"{lab.layout.unit}.service"):
                 argv = [strace, "--follow-forks", "--quiet=all", "--output=/dev/null", f"--trace={_CALLS}"]

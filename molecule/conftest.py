@@ -5,8 +5,8 @@
 
 A scenario's module may set `LAYOUT` (the name of a lab layout), `HOSTS` (the number of hosts, default five), `DEBIAN`
 (the hosts' release), `PACKAGES` (additional Debian packages), `VOLATILE` (False for a real fsync), `DISK` (`loop` for
-real power losses), `EXECUTION` (an execution client), `NODE_SETTINGS` (the sequencer's evnode.yaml), `SETTINGS`
-(inventory variables for the members' group) and `ANSIBLE` (another virtual environment whose ansible-core is used).
+real power losses), `EXECUTION` (an execution client), `NODE_SETTINGS` (the sequencer's evnode.yaml) and `SETTINGS`
+(inventory variables for the members' group).
 With `BYTECODE = False`, the hosts compile Ansible's modules at every call, as they do in production.
 With `CHAIN = False`, the lab has only its hosts and its DA node.
 """
@@ -24,11 +24,10 @@ import testinfra
 
 from lab import chain, fleet, image, network
 from lab.settings import CHECKOUT, MAX_HOSTS, Settings, from_environment
-from lab.testkit.playbook import Controller, ansible_binary
+from lab.testkit.playbook import Controller
 from lab.testkit.stream import Stream
 
 _NOTES: list[str] = []
-_BYTECODE = os.environ.get("LAB_BYTECODE")
 _DEBIAN = os.environ.get("LAB_DEBIAN") or image.DEFAULT_RELEASE
 
 
@@ -44,7 +43,7 @@ def lab(request: pytest.FixtureRequest) -> Iterator[Settings]:
     os.environ["LAB_DEBIAN"] = getattr(request, "param", None) or getattr(request.module, "DEBIAN", _DEBIAN)
     os.environ["LAB_PACKAGES"] = getattr(request.module, "PACKAGES", "")
     os.environ["LAB_VOLATILE"] = "1" if getattr(request.module, "VOLATILE", True) else ""
-    os.environ["LAB_BYTECODE"] = _BYTECODE or ("1" if getattr(request.module, "BYTECODE", True) else "")
+    os.environ["LAB_BYTECODE"] = "1" if getattr(request.module, "BYTECODE", True) else ""
     os.environ["LAB_DISK"] = getattr(request.module, "DISK", "")
     settings = from_environment()
     with fleet.exclusive(settings):
@@ -73,8 +72,7 @@ def directory(request: pytest.FixtureRequest) -> Path:
 @pytest.fixture(scope="module")
 def controller(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Controller:
     """Runs `migrate.yml` of this checkout."""
-    ansible = ansible_binary("ansible-playbook", getattr(request.module, "ANSIBLE", ""))
-    return Controller(lab, directory, ansible=ansible, settings=getattr(request.module, "SETTINGS", None))
+    return Controller(lab, directory, settings=getattr(request.module, "SETTINGS", None))
 
 
 @pytest.fixture(scope="module")

@@ -60,6 +60,23 @@ tests:
       - {eval_time: 9m, alertname: EvnodeDaNotPublishing}
       - {eval_time: 9m, alertname: EvnodeDaCannotPublish}
       - {eval_time: 10m, alertname: EvnodeDaIncludedFrozen}
+  - name: a run gives a hard fork to two members, and ends without the third
+    interval: 15s
+    input_series:
+      - {series: 'evnode_ha_client_rules{chain_id="c", instance="node-1"}', values: 7x4 8x56}
+      - {series: 'evnode_ha_client_rules{chain_id="c", instance="node-2"}', values: 7x12 8x48}
+      - {series: 'evnode_ha_client_rules{chain_id="c", instance="node-3"}', values: 7x40 8x20}
+      - {series: 'evnode_ha_run_lock_age_seconds{chain_id="c", instance="node-1"}', values: 20x20 stale}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: EvnodeChainRulesDiffer}
+      - eval_time: 8m
+        alertname: EvnodeChainRulesDiffer
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              summary: "The execution clients have loaded different chain rules, and can compute different blocks"
+              runbook_url: docs/troubleshoot/alerts.md#evnodechainrulesdiffer
+      - {eval_time: 12m, alertname: EvnodeChainRulesDiffer}
   - name: one guard is stopped, and another had to let its member lead
     interval: 15s
     input_series:
@@ -291,7 +308,7 @@ tests:
       - {series: 'evnode_ha_height{chain_id="c", instance="node-1"}', values: 1000x40}
       - {series: 'evnode_ha_leader{chain_id="c", instance="node-1"}', values: 1x40}
       - {series: 'evnode_ha_client_up{chain_id="c", instance="node-1"}', values: 0x40}
-      - {series: 'evnode_ha_da_included_height{chain_id="c", instance="node-1"}', values: 100x40}
+      - {series: 'evnode_ha_da_submitted_height{chain_id="c", instance="node-1"}', values: 100x40}
     alert_rule_test:
       - eval_time: 2m
         alertname: EvnodeLeaderChanges

@@ -1,10 +1,24 @@
 ---
-# The runbook: the stages of a migration, or one action that was requested by its tag.
+# The site playbook. A migration runs these roles, in this order. Their plays are in parts/stages.yml.
+#
+#   preflight        checks the hosts, the network and the sequencer
+#   plan             shows what the run will do
+#   provision        installs the node on the new members
+#   secrets          copies the signing key to them
+#   data_sync        syncs the chain to them
+#   node_config      writes every member's configuration
+#   clients          routes clients to the leader
+#   raft_bootstrap   cuts over to the Raft cluster
+#   verification     checks block continuity
+#   finalize         applies the final Raft timeouts and peers
+#
+# The tag of an action, such as --tags rollback, runs parts/<action>.yml instead.
 - name: Discover the chain's state
   ansible.builtin.import_playbook: parts/begin.yml
   tags: [always]
 
-# A tag of an importing playbook selects every stage, so a repair must not import them.
+# An action neither loads nor prints these plays. A repair must not import them, because a tag of an importing playbook
+# would select every stage.
 - name: Run the migration stages unless only an action was requested
   ansible.builtin.import_playbook: parts/{{ 'no_stage' if run_is_repair or run_is_only_action else 'stages' }}.yml
   vars:

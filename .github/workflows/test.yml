@@ -24,8 +24,7 @@ jobs:
         with:
           python-version: |
             3.9
-            3.10
-            3.13
+            3.15
       - run: sudo --preserve-env --set-home env "PATH=$PATH" make test-all
 
   unit-without-root:
@@ -33,6 +32,7 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v5
       - run: sudo make tools
       - run: make unit
 
@@ -63,6 +63,5 @@ jobs:
         with:
           python-version: |
             3.9
-            3.10
-            3.13
+            3.15
       - run: sudo --preserve-env --set-home env "PATH=$PATH" make test-extended S=${{ matrix.scenario }}

@@ -32,7 +32,7 @@ class Cluster:
         self.lab, self.devnet = lab, devnet
         self.logs = lab.checkout / "build" / "celestia" / name
         shutil.rmtree(self.logs, ignore_errors=True)
-        self.controller = Controller(lab, self.logs, settings={"evnode_watch_port": 9310, **settings})
+        self.controller = Controller(lab, self.logs, settings=settings)
         self.traffic = contextlib.ExitStack()
         self.tokens: set[str] = set()
         self._overrides: dict[str, dict[str, object]] = {}

@@ -1,6 +1,6 @@
 module evnode.dev/celestia
 
-go 1.26.5
+go 1.27.0
 
 tool github.com/celestiaorg/celestia-node/cmd/celestia
 

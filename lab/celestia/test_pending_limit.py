@@ -13,7 +13,7 @@ from lab.shell import wait_for
 from lab.testkit import history, power, raft_access
 from lab.testkit.stream import Stream
 
-SETTINGS = {"evnode_client_proxy": True, "evnode_self_repair": True, "evnode_seed": "copy"}
+SETTINGS = {"evnode_seed": "copy"}
 PENDING_LIMIT = 40
 TIMEOUT_S = 300.0
 

@@ -13,7 +13,7 @@ from lab.celestia.cluster import Cluster
 from lab.shell import wait_for
 from lab.testkit import history, power
 
-SETTINGS = {"evnode_self_repair": True, "evnode_seed": "copy"}
+SETTINGS = {"evnode_seed": "copy"}
 PRUNING = {"pruning.pruning_mode": "all", "pruning.pruning_keep_recent": 60, "pruning.pruning_interval": "5s"}
 MEMBERS = ("node-1", "node-2", "node-3")
 REPAIR_TIMEOUT_S = 600.0

@@ -38,6 +38,7 @@ def test_a_restore_catches_up_through_a_new_light_node(cluster: Cluster) -> None
     cluster.override(first.name, "da.auth_token", cluster.new_token(first.name))
     settings = {
         "evnode_restore_from": BACKUP,
+        "evnode_restore_sha256": "none",
         "evnode_program": str(chain.binary(lab)),
         "evnode_restore_accept_fork": ["full_nodes"],
     }

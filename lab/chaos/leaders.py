@@ -32,7 +32,7 @@ from lab.settings import CHECKOUT, Host, Settings
 from lab.shell import cache_until_resized, wait_for
 from lab.testkit import guard, history, ledger
 from lab.testkit.clients import follow_leader
-from lab.testkit.playbook import EXAMPLE_SETTINGS, TIMEOUT_S
+from lab.testkit.playbook import TIMEOUT_S
 
 OUTPUT_DIR = CHECKOUT / "build" / "leaders"
 ROUND_TRIPS_MS = (0.0, 20.0, 40.0, 60.0, 100.0)
@@ -107,7 +107,7 @@ def prepare(runner: ChaosRunner, block_ms: int = 1000, members: int = MEMBERS, *
 def _migrate_until_commit(runner: ChaosRunner) -> None:
     lab, first = runner.lab, runner.lab.hosts[0]
     read_events = cache_until_resized(history.journal_file(lab, first), lambda: history.events(lab, first))
-    with runner.controller.start("migration", ["-e", f"@{EXAMPLE_SETTINGS}"]) as run:
+    with runner.controller.start("migration", []) as run:
 
         def find_wait() -> str | None:
             if run.has_exited():
@@ -243,7 +243,7 @@ def main(argv: Sequence[str] | None = None) -> int:
     parser.add_argument(
         "--unfinalized",
         action="store_true",
-        help="use the example inventory, and kill the controller right after the commit; needs LAB_PACKAGES=haproxy",
+        help="kill the controller right after the commit",
     )
     parser.add_argument("--seed", type=int, default=0)
     options = parser.parse_args(argv)

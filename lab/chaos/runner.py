@@ -19,7 +19,6 @@ import signal
 import time
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import TypeVar
 
 import yaml
 
@@ -32,8 +31,6 @@ from lab.settings import Host, Settings, from_environment
 from lab.shell import cache_until_resized, exit_on_sigterm, wait_for
 from lab.testkit import checkpoint, history
 from lab.testkit.playbook import Controller, Outcome, PlaybookRun, tasks
-
-_T = TypeVar("_T")
 
 # Shorter waits for whatever a fault has taken down. The defaults suit hosts that are merely slow.
 TIMEOUTS = {"evnode_health_timeout": 30, "evnode_follow_timeout": 30}
@@ -113,9 +110,9 @@ def run_in_worker(case: Case) -> Row:
     return _worker_runner.case(case)
 
 
-def repeat(
-    directory: Path, begin: Callable[[ChaosRunner], None], count: int, action: Callable[[ChaosRunner, int], _T]
-) -> list[_T]:
+def repeat[T](
+    directory: Path, begin: Callable[[ChaosRunner], None], count: int, action: Callable[[ChaosRunner, int], T]
+) -> list[T]:
     """Repeat an action on one chain and print each result. The lab is removed afterwards."""
     lab, results = from_environment(), []
     shutil.rmtree(directory, ignore_errors=True)

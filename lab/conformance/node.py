@@ -25,14 +25,13 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.peer_id import peer_id_in
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 
-T = TypeVar("T")
 Json = dict[str, Any]
 
 PASSPHRASE = "conformance-passphrase"
@@ -83,7 +82,7 @@ def die_with_parent() -> None:
     ctypes.CDLL(None, use_errno=True).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
 
 
-def wait_for(
+def wait_for[T](
     what: str,
     probe: Callable[[], T | None],
     timeout: float,
@@ -133,10 +132,10 @@ def free_port(count: int = 1) -> int:
     raise ConformanceError("expected a free port between 20000 and 32000 on loopback, found none in 500 tries")
 
 
-def port_open(port: int) -> bool:
-    with socket.socket() as probe:
+def port_open(port: int, host: str = "127.0.0.1") -> bool:
+    with socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET) as probe:
         probe.settimeout(1.0)
-        return probe.connect_ex(("127.0.0.1", port)) == 0
+        return probe.connect_ex((host, port)) == 0
 
 
 def signer_address_of(signer_file: Path) -> str:
@@ -312,7 +311,7 @@ class Node:
         tail = "\n    ".join(line[:400] for line in seen[-lines:])
         return f"{self.name} ({self.home}): {state}; end of its log:\n    {tail}"
 
-    def wait(self, what: str, probe: Callable[[], T | None], timeout: float = 20.0, *, running: bool = True) -> T:
+    def wait[T](self, what: str, probe: Callable[[], T | None], timeout: float = 20.0, *, running: bool = True) -> T:
         """:func:`wait_for`, with this node's log in the error. If ``running``, fail as soon as the process exits."""
 
         def ended() -> str | None:
@@ -494,6 +493,6 @@ class Bench:
     def describe(self) -> str:
         return "\n".join(node.describe(8) for node in self.nodes if node.logs)
 
-    def wait(self, what: str, probe: Callable[[], T | None], timeout: float) -> T:
+    def wait[T](self, what: str, probe: Callable[[], T | None], timeout: float) -> T:
         """:func:`wait_for`, with the logs of all nodes in the error."""
         return wait_for(what, probe, timeout, describe=self.describe)

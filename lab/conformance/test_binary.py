@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.binary_test import start_test
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._binary_test.binary_test import start_test
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.assumptions import (
     ASSUMPTIONS,
     describe_guard_failure,
@@ -83,7 +83,7 @@ def test_only_the_files_of_an_evm_node_are_tested(standin: Path, tmp_path: Path)
     flags = ["--evm.jwt-secret-file=/home/chain/jwt", f"--evm.genesis-hash=0x{'1' * 64}"]
     profile = {"application_flags": flags, "execution": {"eth_url": "http://localhost:8545"}}
     report = examine(standin, **profile)
-    assert (report["passed"], len(report["untested"])) == (["raft-log", "raft-directory"], 1), report
+    assert (report["passed"], report["untested"]) == (["raft-log", "raft-directory"], []), report
     assert describe_guard_failure(examine(imitate(standin, Release.RENAMED, tmp_path), **profile))
 
 

@@ -12,6 +12,8 @@ from typing import Any
 
 import pytest
 
+from lab.network import has_ipv6
+
 from .cluster import assert_start_fails, produce_until
 from .node import UNPRIVILEGED_ID, Bench, Node, free_port, port_open
 
@@ -35,6 +37,15 @@ def test_flag_overrides_the_file(bench: Bench, prefix: str) -> None:
     node.start(f"--{prefix}.rpc.address={node.rpc_addr}")
     node.wait_rpc()
     assert not port_open(in_file)
+
+
+@pytest.mark.skipif(not has_ipv6(), reason="not applicable: no IPv6")
+@pytest.mark.parametrize(("listen", "served"), [("/ip4/0.0.0.0", "127.0.0.1"), ("/ip6/::", "::1")])
+def test_p2p_listener_serves_one_ip_version(bench: Bench, listen: str, served: str) -> None:
+    node = bench.sequencer()
+    node.start(f"--evnode.p2p.listen_address={listen}/tcp/{node.ports.p2p}")
+    node.wait_height(1)
+    assert [host for host in ("127.0.0.1", "::1") if port_open(node.ports.p2p, host)] == [served]
 
 
 def test_default_applies_without_flag_and_file(bench: Bench) -> None:

@@ -5,11 +5,15 @@
 
 from __future__ import annotations
 
+import signal
+
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import (
     RaftMember,
     RaftProbeError,
+    RaftTimeoutError,
+    check_running,
     encode_message,
     has_leader,
     has_no_leader,
@@ -53,6 +57,29 @@ def test_probe_returns_id_term_and_last_index_without_side_effects(bench: Bench)
     expected = RaftMember("node-1", member.raft_addr, term=1, last_index=1)
     assert [query_member(member.raft_addr) for _each in range(3)] == [expected] * 3
     assert member.stop() == 0
+
+
+def test_only_a_running_member_closes_a_connection_without_a_request(bench: Bench) -> None:
+    member = three_patient_members(bench)[0]
+    seal(member)
+    member.start()
+    wait_bootstrapped(member)
+    check_running(member.raft_addr, timeout=20)
+    assert not member.log_has("failed to decode")
+
+    def is_frozen() -> bool | None:
+        try:
+            check_running(member.raft_addr)
+        except RaftTimeoutError:
+            return True
+        return None
+
+    member.signal(signal.SIGSTOP)
+    try:
+        member.wait("it no longer closes connections", is_frozen)
+    finally:
+        member.signal(signal.SIGCONT)
+    assert query_member(member.raft_addr, timeout=20).term == 1
 
 
 def test_probe_is_safe_before_bootstrap(bench: Bench) -> None:

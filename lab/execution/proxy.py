@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A proxy between the real evm node and geth or plain reth, which supplies the two extensions of ev-reth.
 
-The node passes the transactions of a block in the payload attributes, and fetches the whole pool in one call. These
+The node passes the transactions of a block in the payload attributes, and fetches its next ones in one call. These
 clients build a block from a list of transactions only with testing_buildBlockV1.
 
 Usage: `python3 proxy.py ETH_PORT ENGINE_PORT PROXY_ETH_PORT PROXY_ENGINE_PORT [ADDRESS]`. It needs only the standard
@@ -20,12 +20,14 @@ import re
 import sys
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from itertools import accumulate
 from operator import itemgetter
 from typing import Any
 
 _KNOWN_ATTRIBUTES = ("prevRandao", "suggestedFeeRecipient", "withdrawals", "parentBeaconBlockRoot")
-_NOT_FOUND = {"code": -32601, "message": "the method does not exist"}
+NOT_FOUND = {"code": -32601, "message": "the method does not exist"}
 _BATCH = 100
+_MAX_POOL_BYTES = int(1.85 * 2**20)
 _FUTURE_NONCE = re.compile(r"nonce too high: address (\w+), tx: (\d+) state: (\d+)")
 
 Headers = dict[str, str]
@@ -86,7 +88,7 @@ class Translator:
         if method == "txpoolExt_getTxs":
             return self._pool()
         if method == "evolve_getNextProposer":
-            raise RpcFault(_NOT_FOUND)
+            raise RpcFault(NOT_FOUND)
         if method.startswith("engine_forkchoiceUpdated") and len(params) > 1 and params[1]:
             return self._start_payload(params[0], params[1], headers)
         if method.startswith("engine_getPayload") and params[0] in self._built:
@@ -96,11 +98,16 @@ class Translator:
         return None
 
     def _pool(self) -> list[str]:
-        """Return the pending raw transactions, ordered by nonce for each sender."""
+        """Return pending raw transactions, by nonce for each sender. Like ev-reth, stop at a size or a block's gas."""
         pending = self.eth.call("txpool_content")["pending"].values()
-        hashes = [[by_nonce[nonce]["hash"]] for by_nonce in pending for nonce in sorted(by_nonce, key=int)]
+        ordered = [by_nonce[nonce] for by_nonce in pending for nonce in sorted(by_nonce, key=int)]
+        gas_limit = _number(self.eth.call("eth_getBlockByNumber", "latest", False)["gasLimit"]) if ordered else 0
+        gas = accumulate(_number(each["gas"]) for each in ordered)
+        hashes = [[each["hash"]] for each in ordered if next(gas) <= gas_limit]
         responses = self.eth.call_each("eth_getRawTransactionByHash", hashes)
-        return [each["result"] for each in responses if each.get("result") not in (None, "0x")]
+        found = [each["result"] for each in responses if each.get("result") not in (None, "0x")]
+        size = accumulate(len(raw) // 2 - 1 for raw in found)
+        return [raw for raw in found if next(size) <= _MAX_POOL_BYTES]
 
     def _start_payload(self, state: dict[str, Any], attributes: dict[str, Any], headers: Headers) -> dict[str, Any]:
         """Set the parent, build the block immediately, and keep it for engine_getPayload."""

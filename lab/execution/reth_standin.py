@@ -27,8 +27,12 @@ from http.client import HTTPException
 from http.server import ThreadingHTTPServer
 from typing import Any
 
+# `releases.py` sets these two for the release that is imitated.
+_IDLE_FLAG = ""
+_SAVES_POOL = True
+
 _GETH = "/usr/bin/geth"
-_ETH_PORT, _ENGINE_PORT, _P2P_PORT = 18545, 18551, 18303
+_ETH_PORT, _ENGINE_PORT, _P2P_PORT, _WS_PORT = 18545, 18551, 18303, 18546
 """Internal ports of geth, which only this wrapper connects to."""
 _START_TIMEOUT_S = 300
 _REMEMBERED_TRANSACTIONS = 1000
@@ -53,25 +57,34 @@ def listen(address: str, port: int) -> socket.socket:
     return socket.create_server((address, port))
 
 
-class _P2pRelay(socketserver.BaseRequestHandler):
+class _Relay(socketserver.BaseRequestHandler):
+    """As with reth, the public ports must belong to this process, or `adopt` refuses it."""
+
+    port = _WS_PORT
+
     def handle(self) -> None:
-        if not _accepts_transactions.wait(5):
-            return
-        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", _P2P_PORT), 30) as geth:
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.port), 30) as geth:
             other = {self.request: geth, geth: self.request}
             while (ready := select.select(list(other), [], [], 60)[0]) and (data := ready[0].recv(1 << 16)):
                 other[ready[0]].sendall(data)
 
 
-def serve_p2p(port: int) -> None:
-    """Relay peers to geth. As with reth, the public ports must belong to this process, or `adopt` refuses it."""
+class _P2pRelay(_Relay):
+    port = _P2P_PORT
+
+    def handle(self) -> None:
+        if _accepts_transactions.wait(5):
+            super().handle()
+
+
+def relay(address: str, port: int, handler: type[_Relay]) -> None:
     socketserver.ThreadingTCPServer.allow_reuse_address = True
-    server = socketserver.ThreadingTCPServer(("0.0.0.0", port), _P2pRelay)
+    server = socketserver.ThreadingTCPServer((address, port), handler)
     threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
 def admit_peers_after_a_block(eth: Any) -> None:
-    """Imitate --debug.startup-sync-state-idle. Until its first block, geth would drop the pool that a peer offers."""
+    """Imitate `_IDLE_FLAG`. Until its first block, geth would drop the pool that a peer offers."""
     first = eth.call("eth_blockNumber")
     with contextlib.suppress(OSError):  # geth has exited
         while eth.call("eth_blockNumber") == first:
@@ -101,6 +114,12 @@ def restore_pool(eth: Any, path: str) -> list[str]:
     return []
 
 
+def save_pool(transactions: list[str], path: str) -> None:
+    if _SAVES_POOL:
+        with open(path, "w", encoding="ascii") as file:
+            file.write("\n".join(transactions))
+
+
 def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
     """Serve the JSON-RPC and the Engine API in threads, and save the pool at SIGTERM."""
     proxy = importlib.import_module("proxy")  # only importable inside the image
@@ -108,7 +127,7 @@ def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
     api = proxy.Translator(eth, engine)
     translate, pool = api.handle, f"{options['datadir']}/pool"
     accepted = collections.deque(restore_pool(eth, pool), _REMEMBERED_TRANSACTIONS)
-    if "debug.startup-sync-state-idle" in options:
+    if _IDLE_FLAG and _IDLE_FLAG in options:
         threading.Thread(target=admit_peers_after_a_block, args=(eth,), daemon=True).start()
     else:
         _accepts_transactions.set()
@@ -125,8 +144,7 @@ def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
     def stop(*_signal: object) -> None:
         try:
             if intake.acquire(timeout=5):
-                with open(pool, "w", encoding="ascii") as file:
-                    file.write("\n".join(read_pool()))
+                save_pool(read_pool(), pool)
         finally:
             geth.terminate()
 
@@ -138,6 +156,8 @@ def serve(options: dict[str, str], geth: subprocess.Popen[bytes]) -> None:
                 transaction_hash = eth.call(method, *params)
                 accepted.append(params[0])
                 return transaction_hash
+        if method.startswith("admin_") and "admin" not in options.get("http.api", "").split(","):
+            raise proxy.RpcFault(proxy.NOT_FOUND)
         if method != "admin_nodeInfo":
             return translate(method, params, headers)
         info = eth.call(method)
@@ -169,6 +189,7 @@ def run(options: dict[str, str]) -> int:
         f"--nodekey={key}",
         *("--ipcdisable", "--syncmode=full", "--gcmode=archive", "--txpool.nolocals"),
         *("--http", f"--http.port={_ETH_PORT}", "--http.api=admin,eth,net,txpool,debug,testing"),
+        *("--ws", f"--ws.port={_WS_PORT}", f"--ws.api={options.get('ws.api', 'eth,net,web3')}"),
         *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),
     ]
     with open(f"{data}/lock", "w", encoding="ascii") as _lock, subprocess.Popen(command) as geth:
@@ -177,12 +198,24 @@ def run(options: dict[str, str]) -> int:
         metrics, _colon, metrics_port = options.get("metrics", "127.0.0.1:9001").rpartition(":")
         open_ports = [listen(metrics, int(metrics_port))]
         if "ws" in options:
-            open_ports.append(listen(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546"))))
-        serve_p2p(int(options.get("port", "30303")))
+            relay(options.get("ws.addr", "127.0.0.1"), int(options.get("ws.port", "8546")), _Relay)
+        relay("0.0.0.0", int(options.get("port", "30303")), _P2pRelay)
         code = geth.wait()
         del open_ports
     return code
 
 
+def main(options: dict[str, str]) -> int:
+    """Refuse a debug flag that the release lacks, also before --help. All other flags are accepted."""
+    for name in options:
+        if name.startswith("debug.") and name != _IDLE_FLAG:
+            print(f"error: this release has no flag --{name}", file=sys.stderr, flush=True)
+            return 2
+    if "help" in options:
+        print("Usage: ev-reth node [OPTIONS]", f"--{_IDLE_FLAG}" if _IDLE_FLAG else "", sep="\n", flush=True)
+        return 0
+    return run(options)
+
+
 if sys.orig_argv[1:2] == ["node"]:
-    os._exit(0 if "--help" in sys.orig_argv else run(flags(sys.orig_argv[2:])))
+    os._exit(main(flags(sys.orig_argv[2:])))

@@ -42,12 +42,12 @@ class InclusionReport(NamedTuple):
 
 
 def sign_transfer(
-    nonce: int, *, key: str | None = None, receiver: str = _RECEIVER, wei: int = 1, padding: int = 0
+    nonce: int, *, key: str | None = None, receiver: str = _RECEIVER, wei: int = 1, padding: int = 0, gas: int = 0
 ) -> Any:
     """Return a signed transfer, by default from the funded account. `padding`: zero bytes of call data."""
     (funded_key,) = execution.accounts().values()
     transfer = {"to": receiver, "value": wei, "data": bytes(padding), "nonce": nonce, "chainId": CHAIN_ID, "type": 2}
-    gas = _GAS + _GAS_PER_ZERO_BYTE * padding
+    gas = gas or _GAS + _GAS_PER_ZERO_BYTE * padding
     return Account.sign_transaction({**transfer, "gas": gas, **FEES}, key or funded_key)
 
 

@@ -9,7 +9,6 @@ With LAB_EXECUTION, the faults of clients.yml are planted on an EVM chain instea
 from __future__ import annotations
 
 import argparse
-import os
 import shutil
 import statistics
 import sys
@@ -89,12 +88,7 @@ def faults(text: str) -> list[Fault]:
 
 def differences(finds: Sequence[tuple[str, str]], reported: Sequence[Finding]) -> list[str]:
     """Describe the missing and the unexpected results. ``reported`` has tuples of check ID, severity and member."""
-    ignored = set(_LOAD_CHECKS)
-    if execution.is_enabled():
-        ignored.add("binary-unverified")  # an EVM node cannot produce blocks in the sandbox
-    if os.environ.get("DA_COMMAND"):
-        ignored.add("da-unchecked")  # unlike the stand-in, local-da has no account that preflight could test
-    failed = [(check, member) for check, severity, member in reported if severity != "ok" and check not in ignored]
+    failed = [(check, member) for check, severity, member in reported if severity != "ok" and check not in _LOAD_CHECKS]
     problems = [
         f"not said: {check} of {member}"
         for check, member in finds
@@ -144,7 +138,8 @@ class Matrix:
     def _names(self, host: Host) -> dict[str, str]:
         names = self.lab.layout.names(address=host.address, da_address=chain.da_address(self.lab))
         names["da_port"] = str(chain.DA_PORT)
-        return {**names, **{one.name.replace("-", "_"): one.address for one in self.lab.hosts}}
+        addresses = {one.name.replace("-", "_"): one.address for one in self.lab.hosts}
+        return {**names, **addresses, "ipv6": self.lab.hosts[2].address6}
 
     def set_up(self) -> None:
         """Create a new chain, and snapshot its hosts."""

@@ -86,7 +86,7 @@
 
 # Copied with the store
 - fault: clients whose data can be copied
-  arguments: &copied [-e, evnode_seed=copy, -e, evnode_execution_service=geth]
+  arguments: &copied [-e, evnode_seed=copy]
   finds: {}
 - fault: a unit that is no client
   arguments: [-e, evnode_seed=copy, -e, evnode_execution_service=cron]
@@ -102,7 +102,7 @@
     systemctl daemon-reload
     systemctl start geth
     timeout 20 bash -c 'until : < /dev/tcp/127.0.0.1/8545; do sleep 0.1; done' 2> /dev/null
-  arguments: *copied
+  arguments: [-e, evnode_seed=copy, -e, evnode_execution_service=geth]
   finds: {execution-unit: node-4}
 - fault: a client that does not run and was not stopped by a copy
   'on': node-5

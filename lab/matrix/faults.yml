@@ -36,6 +36,9 @@
 - fault: an address that its host does not have
   vars: {node-3: {evnode_address: "@node_3@9"}}
   finds: {address-not-on-host: node-3}
+- fault: one IPv6 address
+  vars: {node-3: {evnode_address: "@ipv6@"}}
+  finds: {mixed-ip-versions: all}
 - fault: every address
   vars: {node-3: {evnode_address: 0.0.0.0}}
   finds: {bad-address: node-3}
@@ -94,10 +97,6 @@
     chmod 755 /usr/bin/sudo
   vars: {node-5: {ansible_become_password: unused}}
   finds: {no-sudo: node-5}
-- fault: a Python without in-memory files
-  'on': node-4
-  does: echo 'import os; del os.memfd_create' >> "$(python3 -c 'import sitecustomize as s; print(s.__file__)')"
-  finds: {python-incomplete: node-4}
 - fault: an interpreter that is not there
   vars: {node-4: {ansible_python_interpreter: /nowhere/python3}}
   finds: {host-unread: node-4}
@@ -111,19 +110,23 @@
   'on': node-3
   does: mv /usr/bin/systemd-run /root
   finds: {tool-missing: node-3}
-- fault: no ssh client on a joiner that copies
+- fault: no ssh client on a joiner that copies, on an unknown distribution
   'on': node-3
-  does: mv /usr/bin/ssh /root
+  does: mv /usr/bin/ssh /root && echo ID=other >/etc/os-release
   arguments: [-e, evnode_seed=copy]
   finds: {tool-missing: node-3}
-- fault: no tar and no xargs on the source of a copy
-  does: mv /usr/bin/tar /usr/bin/xargs /root
+- fault: no tar and no xargs on the source of a copy, on an unknown distribution
+  does: mv /usr/bin/tar /usr/bin/xargs /root && echo ID=other >/etc/os-release
   arguments: [-e, evnode_seed=copy]
   finds: {tool-missing: node-1}
-- fault: no ip, findmnt and ss
+- fault: no ip, findmnt and ss on an unknown distribution
   'on': node-3
-  does: mv /usr/bin/ip /usr/bin/findmnt /usr/bin/ss /root
+  does: mv /usr/bin/ip /usr/bin/findmnt /usr/bin/ss /root && echo ID=other >/etc/os-release
   finds: {tool-missing: node-3}
+- fault: no nft, ip, ss and ping, which the run installs
+  'on': node-3
+  does: mv /usr/sbin/nft /usr/bin/ip /usr/bin/ss /usr/bin/ping /root
+  finds: {}
 - fault: a full disk
   'on': node-5
   does: mkdir -p @home@ && mount -t tmpfs -o size=8m tmpfs @home@

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import argparse
 import concurrent.futures
+import multiprocessing
 import sys
 import time
 from collections.abc import Sequence
 from functools import partial
 from typing import Any, NamedTuple
 
-from lab.model import first_block, halt, leases, next_leader, outage, raft_files, self_repair
+from lab.model import first_block, halt, leases, lost_state, next_leader, outage, raft_files, self_repair
 from lab.model.handover import Handover
 from lab.model.search import SearchResult, search
 
@@ -103,7 +104,8 @@ def main(argv: Sequence[str] | None = None) -> int:
     as_expected = True
     conditions = ["", "", *outage.LEFT_OUT]
     across = [False, True, *(condition in outage.ACROSS for condition in outage.LEFT_OUT)]
-    with concurrent.futures.ProcessPoolExecutor() as pool:
+    # A worker of the default fork server does not import a package's __main__.
+    with concurrent.futures.ProcessPoolExecutor(mp_context=multiprocessing.get_context("fork")) as pool:
         safe_variants = variants(options.members, options.faults)
         for variant, (result, seconds) in zip(
             (*safe_variants, *KNOWN_VIOLATIONS), pool.map(examine, (*safe_variants, *KNOWN_VIOLATIONS)), strict=True
@@ -141,6 +143,10 @@ def main(argv: Sequence[str] | None = None) -> int:
         as_expected &= check(
             f"The same without {left_out}." if left_out else "Members repair themselves.", turns, is_safe=not left_out
         )
+    for left_out in ("", *lost_state.RULES):
+        boots = search(lost_state.State(left_out, faults=2), lost_state.successors, lost_state.violated, lost_state.end)
+        title = f"The same without {left_out}." if left_out else "Members boot with lost state."
+        as_expected &= check(title, boots, is_safe=not left_out)
     for first in halt.VARIANTS:
         halted = search(first, halt.successors, halt.violated, halt.end)
         title = f"The chain is halted and resumed (faults: {first.faults}, blocks: {first.max_height})."

@@ -28,7 +28,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.ha
     build_record,
     choose_members_to_stop,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.halt_survey import Survey
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.halt_state import HaltState
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._operations.resume import ResumeRequest, plan_resume
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.member_states import classify_member
 
@@ -141,9 +141,9 @@ class Playbook:
         self.state = self.state.apply(names, step)
 
 
-def _read_survey(state: State) -> Survey:
+def _read_cluster(state: State) -> HaltState:
     reached = state.select(lambda host: host.is_up)
-    discovered = {
+    discovered: dict[str, Any] = {
         name: {
             "sequencer": {"mode": "follower" if host.is_rebuilding else "raft"},
             "write_problem": None if host.is_writable else "read-only",
@@ -156,7 +156,7 @@ def _read_survey(state: State) -> Survey:
         discovered[name] = {"sequencer": {"mode": "absent"}}
     members = {name: classify_member(discovered.get(name, {})) for name in NAMES}
     halts = {name: host.record for name, host in reached.items() if host.is_halted}
-    return Survey(
+    return HaltState(
         "chain", members, halts, {name: host.read_store() for name, host in reached.items() if members[name].has_node}
     )
 
@@ -176,15 +176,15 @@ def _stop(host: Host) -> Host:
 
 
 def halt(state: State, failing_block: str = "", failing_stop: str = "") -> Playbook:
-    """The tasks of roles/maintenance/tasks/halt.yml. Raises HaError if the run is refused."""
-    run, members = Playbook(state), choose_members_to_stop(_read_survey(state))
+    """The tasks of roles/halt/tasks/main.yml. Raises HaError if the run is refused."""
+    run, members = Playbook(state), choose_members_to_stop(_read_cluster(state))
     writable = [name for name in state.select(lambda host: host.is_writable) if name in members]
     run.run_task("the block", [name for name in writable if name != failing_block], _block)
     run.run_task("the stop", [name for name in members if name != failing_stop], _stop)
-    survey = _read_survey(run.state)
-    failures = {name: "error" for name in members if name not in survey.halts or name == failing_stop}
-    stores = {name: store for name, store in survey.stores.items() if name != failing_stop}
-    record = build_record(survey._replace(stores=stores), failures)
+    cluster = _read_cluster(run.state)
+    failures = {name: "error" for name in members if name not in cluster.halts or name == failing_stop}
+    stores = {name: store for name, store in cluster.stores.items() if name != failing_stop}
+    record = build_record(cluster._replace(stores=stores), failures)
     fields = record["stopped"], record["height"], record["stored_heights"]
     recording = [name for name in writable if name in record["stopped"]]
     run.run_task("the record", recording, lambda host: host.write(**extend_record(host.record, *fields)))
@@ -194,12 +194,12 @@ def halt(state: State, failing_block: str = "", failing_stop: str = "") -> Playb
 
 
 def resume(state: State, program: str) -> Playbook:
-    """The tasks of resume_chain.yml, up to the start of the nodes. Raises HaError if the run is refused."""
-    run, survey = Playbook(state), _read_survey(state)
-    hosts = {name: state.hosts[NAMES.index(name)] for name in survey.stores}
+    """The tasks of the halt role's resume.yml, up to the start of the nodes. Raises HaError for a refusal."""
+    run, cluster = Playbook(state), _read_cluster(state)
+    hosts = {name: state.hosts[NAMES.index(name)] for name in cluster.stores}
     installed = {name: {NODE_BINARY: host.binary} for name, host in hosts.items()}
     running = [name for name, host in hosts.items() if host.is_running]
-    plan = plan_resume(survey, ResumeRequest(installed, running, program, accepts_lag=state.left_out == STORES))
+    plan = plan_resume(cluster, ResumeRequest(installed, running, program, accepts_lag=state.left_out == STORES))
     writable = [name for name in hosts if name not in plan["unwritable"]]
 
     def record(host: Host) -> Host:

@@ -22,7 +22,7 @@ from __future__ import annotations
 import dataclasses
 import functools
 from collections.abc import Callable, Collection, Iterable, Iterator
-from typing import Generic, NamedTuple, TypeVar, cast
+from typing import NamedTuple, cast
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import coordinator, participant
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import (
@@ -144,10 +144,9 @@ World = tuple[int, tuple[int, ...], int]
 Step = tuple[str, World]
 Changed = tuple[str, int, tuple[int, ...]]
 """The label of a step, and the numbers after it."""
-Value = TypeVar("Value")
 
 
-class Interner(Generic[Value]):
+class Interner[Value]:
     """Assigns a number to each distinct value, so that worlds can be stored and compared as a few numbers."""
 
     def __init__(self) -> None:

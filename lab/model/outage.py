@@ -178,7 +178,7 @@ def _recorded(state: State) -> State:
     lengths = [host.log if host.acts else 0 for host in state.hosts]
     for index, host in enumerate(state.hosts):
         if host.acts:
-            recorded = tuple(map(max, host.recorded, lengths))
+            recorded = tuple(map(max, host.recorded, lengths, strict=True))
             state = state.put(index, host._replace(recorded=recorded))
     return state
 

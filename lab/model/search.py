@@ -7,13 +7,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
-
-State = TypeVar("State", bound=Hashable)
 
 
 @dataclass
-class SearchResult(Generic[State]):
+class SearchResult[State: Hashable]:
     """The result of a search."""
 
     states: int = 0
@@ -28,7 +25,7 @@ class SearchResult(Generic[State]):
     """The steps that lead to the violation."""
 
 
-def search(
+def search[State: Hashable](
     initial: State,
     successors: Callable[[State], Iterable[tuple[str, State]]],
     violated: Callable[[State], str],
@@ -71,7 +68,7 @@ def search(
     return result
 
 
-def trace(
+def trace[State: Hashable](
     parents: dict[State, State | None], state: State, successors: Callable[[State], Iterable[tuple[str, State]]]
 ) -> list[str]:
     """Return the steps from the initial state to this one."""

@@ -17,7 +17,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.turns import Turns
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair.turns import Turns
 
 MEMBERS = 3
 _CYCLE = 3 * MEMBERS

@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""`python -m lab.soak`: migrate under traffic, inject a fault every few minutes without an operator, and roll back."""
+"""`python -m lab.soak`: migrate under traffic, inject a fault every few minutes, and roll back."""
 
 from __future__ import annotations
 
@@ -126,6 +126,8 @@ class Soak:
             time.sleep(rng.choice(fault.durations_s))
             if fault.is_harmless and power.wait_for_leader(members) != leader:
                 self._record.problems.append(f"the leader changed during a {kind}")
+            if fault.remedied_reason:
+                self._cluster.follow_remedy(fault.remedied_reason, victim)
         event.ended_at = time.time()
         return event
 
@@ -161,7 +163,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
 def main(argv: Sequence[str] | None = None) -> int:
     """Return 0 if the checks have found no problem."""
     options = _parse(argv)
-    os.environ.update(LAB_HOSTS="5", LAB_DISK="loop", LAB_PACKAGES="haproxy nginx-light")
+    os.environ.update(LAB_HOSTS="5", LAB_DISK="loop", LAB_PACKAGES="nginx-light")
     if execution.IS_RETH:
         os.environ.setdefault("LAB_EXECUTION", "geth on node-1")
     lab, record = from_environment(), Record(execution.is_enabled())

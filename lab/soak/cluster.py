@@ -19,10 +19,10 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.pruning import min_kept_blocks
 from lab import chain, execution, fleet, full_node, machine
 from lab.errors import LabError
-from lab.settings import Settings
+from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.soak.record import Event
-from lab.testkit import front_ends, history, power
+from lab.testkit import front_ends, history, operator, power
 from lab.testkit.clients import client_port
 from lab.testkit.playbook import Controller
 
@@ -49,7 +49,6 @@ class Cluster:
         variables = {
             **yaml.safe_load(example),
             "evnode_monitoring_dir": str(directory),
-            "evnode_execution_service": execution.UNIT if execution.is_enabled() else "",
         }
         self._controller = Controller(self.members, directory, settings=variables)
 
@@ -115,6 +114,14 @@ class Cluster:
         wait_for("the DA-included heights", find_frozen, timeout=_REPAIR_TIMEOUT_S, interval=2)
         wait_for("a healthy cluster", describe_health, timeout=_REPAIR_TIMEOUT_S, interval=20)
         event.healthy_at = time.time()
+
+    def follow_remedy(self, reason_id: str, host: Host) -> None:
+        """Run the command that `status` prints for this reason of a member. Raise LabError if it reports none."""
+        power.wait_for_leader(self.members, [each for each in self.members.hosts if each != host], _SYNC_TIMEOUT_S)
+        reasons = {(reason["id"], reason["member"]): reason for reason in self._read_reasons()}
+        if (reason_id, host.name) not in reasons:
+            raise LabError(f"expected status to report {reason_id} for {host.name}, found {sorted(reasons, key=str)}")
+        self.run("remedy", *operator.parse_commands(reasons[reason_id, host.name]["remedy"])[-1])
 
     def _read_reasons(self) -> list[dict[str, Any]]:
         path = self._directory / "status.json"

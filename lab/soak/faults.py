@@ -12,14 +12,15 @@ import signal
 from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
-from lab import chain, execution, fleet, machine, network
+from lab import chain, execution, fleet, machine, network, slow_disk
 from lab.settings import Host, Settings
 from lab.soak.record import Event
-from lab.testkit import partial_faults
+from lab.testkit import lost_state, partial_faults
 from lab.testkit.clients import cut_power
 
 _PARTIAL_S = (150,)
 """Longer than the two minutes for which clients may be without service and without an alert."""
+_FLUSH_DELAY_S = 0.4
 
 
 class Target(NamedTuple):
@@ -54,6 +55,8 @@ class Fault(NamedTuple):
     """Clients cannot reach the victim either, so their requests time out."""
     kills_client: bool = False
     """It needs an EVM chain."""
+    remedied_reason: str | None = None
+    """What `status` must report for the victim. The fault lasts until the remedy that it prints has been run."""
 
     @property
     def is_harmless(self) -> bool:
@@ -88,6 +91,14 @@ def _reboot(target: Target) -> Iterator[None]:
     machine.shutdown(target.victim, timeout=240)
     yield
     fleet.power_on(target.lab, [target.victim])
+
+
+@contextlib.contextmanager
+def _lose_raft_directory(target: Target) -> Iterator[None]:
+    script = "systemctl kill --signal=KILL $1; systemctl stop $1; rm -r $2/*; systemctl start --no-block $1"
+    directory = lost_state.find_directory(target.lab, lost_state.RAFT)
+    machine.execute(target.victim, ["sh", "-ec", script, "sh", target.lab.layout.unit, directory], timeout=300)
+    yield
 
 
 @contextlib.contextmanager
@@ -131,6 +142,8 @@ FAULTS = {
         lambda on: partial_faults.break_proxy(on.lab, on.victim), hangs_requests=True, cuts_off=True
     ),
     "hung-application": _partial(_hang_application, hangs_requests=True, cuts_off=True),
+    "slow-disk": _partial(lambda on: slow_disk.delay_fsync(on.lab, _FLUSH_DELAY_S, [on.victim])),
+    "lost-raft-directory": Fault(_lose_raft_directory, (30,), remedied_reason="state-lost"),
 }
 
 

@@ -54,7 +54,7 @@ class Sequencer:
         SETUPS[setup].begin(lab)
         if self.has_client:
             # The project's monitor knows the execution client by its name.
-            refused = operator.run(controller, "adopt-refused", "--tags", "adopt", "--check")
+            refused = operator.run(controller, "adopt-refused", "--tags", "adopt", "-e", "evnode_edit_compose=false")
             assert operator.edit_compose_files(self.host, refused, operator.BEFORE_MOVE), refused.tail()
         self.blocks: list[Block] = []
         self.wait_for_progress()

@@ -14,7 +14,7 @@ from lab import machine
 from lab.settings import Host, Settings
 
 _REQUIRED = {
-    "the block store": r"^-.* \./data\.store/\S+$",
+    "the block store": r"^-.* \./data/cluster/\S+$",
     "a private copy of evnode.yaml": r"^-rw------- .* \./config/evnode\.yaml\.backup$",
 }
 
@@ -32,7 +32,7 @@ def unpack(host: Host, path: Path, directory: str) -> None:
 
 
 def missing_from_home(lab: Settings, host: Host) -> list[str]:
-    """Return what a restore needs, but a tar archive of the whole node home lacks."""
-    script = f"tar cSf - -C {lab.layout.home} . | tar tvf -"
+    """Return what a restore needs, but a tar archive of `config` and `data` lacks."""
+    script = f"tar cSf - -C {lab.layout.home} ./config ./data | tar tvf -"
     listing = machine.execute(host, ["sh", "-c", script], timeout=600).stdout
     return [name for name, pattern in _REQUIRED.items() if not re.search(pattern, listing, re.MULTILINE)]

@@ -26,7 +26,7 @@ from lab.testkit.playbook import TIMEOUT_S, Outcome
 
 OBJECTS = yaml.safe_load((CHECKOUT / "awx" / "controller.yml").read_text(encoding="utf-8"))
 TEMPLATES: dict[str, dict[str, Any]] = {template["name"]: template for template in OBJECTS["controller_templates"]}
-(WORKFLOW,) = OBJECTS["controller_workflows"]
+WORKFLOW, UPGRADE_WORKFLOW = OBJECTS["controller_workflows"]
 
 
 def read_survey(template: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
@@ -115,10 +115,10 @@ class Awx:
     def _run(self, template: Mapping[str, Any], variables: Mapping[str, object]) -> Outcome:
         self._job_id += 1
         self._write_inputs({**variables, "awx_job_id": self._job_id, "awx_user_name": "operator"})
-        tags, begin = template.get("job_tags"), time.monotonic()
+        tags, begin = template["job_tags"], time.monotonic()
         run = ansible_runner.run(
             private_data_dir=str(self.directory),
-            ident=f"{self._job_id:02d}-{tags or 'migrate'}",
+            ident=f"{self._job_id:02d}-{tags or Path(template['playbook']).stem}",
             playbook=template["playbook"],
             cmdline=f"--tags {tags}" if tags else "",
             forks=template["forks"],
@@ -136,7 +136,9 @@ class Awx:
     def _write_inputs(self, variables: Mapping[str, object]) -> None:
         """AWX builds the inventory again for each job."""
         inventory = fleet.inventory(self._lab)
-        inventory["all"]["children"]["evnode_members"]["vars"].update(self.settings)
+        # ansible-runner turns the check off, as in AWX. The lab's inventory already names the file with the keys.
+        settings = {"ansible_host_key_checking": True, **self.settings}
+        inventory["all"]["children"]["evnode_members"]["vars"].update(settings)
         self.inventory.write_text(yaml.safe_dump(inventory), encoding="utf-8")
         path = self.directory / "env" / "extravars"
         path.parent.mkdir(exist_ok=True)

@@ -71,7 +71,7 @@ class Client:
 
     With ``tls_port`` it uses a front end. With ``runs_on`` it is a program on that host. ``choose_host`` is called
     before each request, and returns its target, or None to leave it out. ``padding``: bytes of call data in
-    each EVM transaction.
+    each EVM transaction, or that are appended to any other.
     """
 
     def __init__(
@@ -130,7 +130,7 @@ class Client:
             signed = (sign_transfer(number, padding=self._padding) for number in itertools.count(nonce))
             return (bytes(each.raw_transaction) for each in signed)
         # One key, because the state root of ev-node's test application contains every key.
-        return (f"{self._prefix}{uuid.uuid4().hex[:12]}".encode() for _number in itertools.count())
+        return (f"{self._prefix}{uuid.uuid4().hex[:12]}{'x' * self._padding}".encode() for _number in itertools.count())
 
     def _run(self) -> None:
         due, transactions = time.monotonic(), self._transactions()

@@ -10,6 +10,7 @@ import os
 from pathlib import Path
 
 from lab import chain, execution, machine
+from lab.execution import releases
 from lab.settings import Host, Settings
 from lab.shell import run
 from lab.testkit.container import HOME_IN_VOLUME, into_engine
@@ -37,6 +38,8 @@ cp /root/reth_standin.py "/root/image$library/sitecustomize.py"
 ldd /usr/bin/python3 "$library"/lib-dynload/*.so | grep --only-matching --perl-regexp '=> \K/[^ ]*' | sort --unique |
     xargs cp --dereference --target-directory=/root/image/lib
 """
+# Follows PYTHON_IMAGE. The collection looks for a flag's name in the client's binary.
+NAME_FLAGS = "cat /root/reth_flags >>/root/image/usr/bin/ev-reth\n"
 # A node that needs the loader and the C library of its image.
 _NODE = """
 cp /root/evnode /root/image/usr/bin/evnode
@@ -171,9 +174,14 @@ def _build_dynamic_node(lab: Settings) -> Path:
 
 
 def copy_scripts(host: Host) -> None:
-    """Copy the files that ``PYTHON_IMAGE`` needs."""
-    for name in ("proxy.py", "reth_standin.py"):
-        text = Path(execution.__file__).with_name(name).read_text(encoding="utf-8")
+    """Copy the files that ``PYTHON_IMAGE`` and ``NAME_FLAGS`` need, for the release in LAB_EV_RETH."""
+    release = releases.select_release()
+    files = {
+        "proxy.py": Path(execution.__file__).with_name("proxy.py").read_text(encoding="utf-8"),
+        "reth_standin.py": releases.render_standin(release),
+        "reth_flags": release.idle_flag,
+    }
+    for name, text in files.items():
         machine.execute(host, ["tee", f"/root/{name}"], stdin=text)
 
 

@@ -24,6 +24,7 @@ _VOLATILE_PATHS = (
     "var/tmp/systemd-private-*-systemd-*.service-*",
     "home/operator/.ansible*",
     "etc/evnode-ha/*/raft/*da-start.env*",  # the DA monitor keeps it up to date
+    "etc/evnode-ha/*/raft/*client-rules.json*",  # likewise
 )
 
 CHUNK = 1 << 20
@@ -134,7 +135,8 @@ class Baseline:
         lower = image.path(self._lab.cache, self._lab.image)
         for host in self._lab.hosts:
             # The services of a member keep recording the state of the running nodes.
-            growing = [f"{home}/data", f"{home}/data.store", "var/lib/private/evnode-watch-*"]
+            stores = [f"{home}/data{suffix}" for suffix in ("", ".member", ".store")]
+            growing = [*stores, "var/lib/private/evnode-watch-*", "var/lib/evnode-guard-*"]
             own = growing if host.name in self._stores else []
             for path, text in snapshot(host, lower, [*own, *self._ignore]).items():
                 found[f"{host.name}:/{path}"] = text

@@ -39,7 +39,8 @@ by_hand() {
 _SECOND = r"""
 systemctl stop $UNIT
 rm -rf /run/copy; cp --archive $HOME_ /run/copy; rm -rf /run/copy/raft
-[ ! -L /run/copy/data ] || { rm /run/copy/data; mv /run/copy/data.store /run/copy/data; }
+[ ! -L /run/copy/data.member ] || { mv "$(realpath /run/copy/data.member)" /run/copy/own; rm -r /run/copy/data; }
+[ ! -d /run/copy/own ] || mv /run/copy/own /run/copy/data
 [ ! -e $KEPT ] || cp --remove-destination $KEPT /run/copy/config/evnode.yaml
 systemd-run --quiet --collect --unit=by-hand --property=WorkingDirectory=/tmp -- \
     $(echo "$OLD" | sed "s#$HOME_#/run/copy#g; s#:@app_port@#:$((@app_port@ + 2000))#g") \

@@ -84,7 +84,7 @@
   does: |
     systemctl stop $UNIT
     by_hand root
-  undo: chown --recursive $USER_:$GROUP_ $HOME_
+  undo: chown --recursive --from=root $USER_:$GROUP_ $HOME_
 - way: evnode.yaml of before restored
   does: |
     cp --remove-destination $KEPT $YAML

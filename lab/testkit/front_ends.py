@@ -12,7 +12,7 @@ from lab import machine
 from lab.settings import CHECKOUT, Host, Settings
 from lab.testkit import container
 
-PACKAGES = f"haproxy nginx-light {container.DOCKER_PACKAGES}"
+PACKAGES = f"nginx-light {container.DOCKER_PACKAGES}"
 HOST_PORT, CONTAINER_PORT = 443, 8443
 PROXY_PORT = 9311
 """On loopback, it leads through the proxy even if local programs bypass it at the client port."""

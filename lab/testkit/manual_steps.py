@@ -22,7 +22,7 @@ def create_controller(lab: Settings, directory: Path) -> Controller:
     """Return a controller with the example inventory, whose members are the lab's first three hosts."""
     members = dataclasses.replace(lab, size=3)
     settings = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
-    controller = Controller(members, directory, settings={**settings, "evnode_execution_service": execution.UNIT})
+    controller = Controller(members, directory, settings=settings)
     set_members(controller, members.hosts)
     return controller
 

@@ -35,7 +35,10 @@ def run(controller: Controller, name: str, *arguments: str) -> Outcome:
 
 def list_commands(outcome: Outcome, before: str) -> list[list[str]]:
     """Return the arguments after the inventory of each command that follows a pattern."""
-    output = outcome.log.read_text(encoding="utf-8")
+    return parse_commands(outcome.log.read_text(encoding="utf-8"), before)
+
+
+def parse_commands(output: str, before: str = "") -> list[list[str]]:
     found = re.findall(rf"{before}ansible-playbook \S+ -i \S+((?: (?:--tags|-e) \S*[^\s,.])*)", output)
     return [shlex.split(arguments) for arguments in found]
 
@@ -47,6 +50,13 @@ def follow(controller: Controller, outcome: Outcome, before: str) -> Outcome:
     result = run(controller, "followed", *commands.pop())
     assert result.code == 0, result.tail()
     return result
+
+
+def list_firewall_commands(outcome: Outcome) -> list[tuple[str, str]]:
+    """Return each host that the output names, with its script."""
+    output = outcome.log.read_text(encoding="utf-8")
+    blocks = re.findall(r"run as root on (.+):\n((?: *(?:ufw|firewall-cmd) .*\n)+)", output)
+    return [(name, script) for names, script in blocks for name in names.split(", ")]
 
 
 def wait_until_healthy(controller: Controller, timeout: float = 300) -> None:

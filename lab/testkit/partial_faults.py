@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from urllib.parse import urlsplit
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import proxy_user
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.client_proxy import proxy_user
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.socket_priority import LOCAL_SERVICE
 from lab import chain, execution, machine, network
 from lab.settings import Host, Settings

@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import json
 import os
@@ -13,6 +14,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -21,13 +23,15 @@ from typing import Any
 
 import yaml
 
-from lab import processes
+from lab import cached_playbook, processes
 from lab.errors import LabError
 from lab.settings import CHECKOUT, Settings
 
 # A migration takes under a minute on an idle machine, and seven minutes beside other labs and the unit tests.
 TIMEOUT_S = 1200.0
 EXAMPLE_SETTINGS = CHECKOUT / "inventory.example" / "group_vars" / "evnode_members.yml"
+RELEASED_SETTINGS = dict.fromkeys(("evnode_client_proxy", "evnode_proxy_local_filters", "evnode_self_repair"), True)
+"""What gives a 1.x release today's defaults."""
 
 _RECAP = re.compile(r"^(?P<host>\S+)\s*: (?P<counts>(?:\w+=\d+\s*)+)$", re.MULTILINE)
 
@@ -149,10 +153,9 @@ class PlaybookRun:
             self._process.wait(timeout=10)
 
 
-def ansible_binary(name: str, environment: str = "") -> Path:
-    """Return an Ansible executable, from another virtual environment of this checkout if that is given and exists."""
-    other = CHECKOUT / environment / "bin" / name
-    return other if environment and other.exists() else Path(sys.executable).parent / name
+def ansible_binary(name: str) -> Path:
+    """Return an Ansible executable of this virtual environment."""
+    return Path(sys.executable).parent / name
 
 
 class Controller:
@@ -164,16 +167,18 @@ class Controller:
         directory: Path,
         *,
         playbook: str = "migrate.yml",
-        ansible: Path | None = None,
         cwd: Path | None = None,
         collections: Path | None = None,
         settings: Mapping[str, object] | None = None,
     ) -> None:
         self.lab, self.directory, self.playbook = lab, directory, playbook
-        self._binary = ansible or ansible_binary("ansible-playbook")
+        self._binary = ansible_binary("ansible-playbook")
         self.cwd = cwd or lab.checkout
-        self.home, self.tmp, self.reports = directory / "home", directory / "tmp", directory / "reports"
-        for path in (directory, self.home, self.tmp, self.reports):
+        self.home, self.reports = directory / "home", directory / "reports"
+        # A short path, because ansible-core creates a Unix socket there.
+        self.tmp = Path(tempfile.mkdtemp(prefix="evnode-controller-"))
+        atexit.register(shutil.rmtree, self.tmp, ignore_errors=True)
+        for path in (directory, self.home, self.reports):
             path.mkdir(parents=True, exist_ok=True)
         self.inventory = self._inventory(settings) if settings else lab.inventory
         # The checkout's ansible.cfg also applies to an installed collection, except for the collections path.
@@ -189,7 +194,9 @@ class Controller:
             "EVNODE_REPORT_DIR": str(self.reports),
             "TMPDIR": str(self.tmp),
         }
+        self._command: Sequence[str] = [str(self._binary)]
         if os.environ.get("LAB_BYTECODE"):
+            self._command = cached_playbook.COMMAND
             self.environment["ANSIBLE_CALLBACK_PLUGINS"] = str(CHECKOUT / "lab" / "callbacks")
             self.environment["LAB_MODULE_CACHE"] = str(CHECKOUT / "build" / "modules")
         self._number = 0
@@ -219,7 +226,7 @@ class Controller:
         self, name: str, arguments: Sequence[str], *, inventory: Path | None = None, limit: float = TIMEOUT_S
     ) -> PlaybookRun:
         """Start a run, with a log named after `name`. The inventory defaults to the controller's own."""
-        argv = [str(self._binary), self.playbook, "-i", str(inventory or self.inventory), *arguments]
+        argv = [*self._command, self.playbook, "-i", str(inventory or self.inventory), *arguments]
         return self._spawn(name, argv, self.environment, self.cwd, limit)
 
     def run_script(self, name: str, script: str) -> Outcome:

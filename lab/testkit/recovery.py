@@ -18,6 +18,8 @@ from lab.testkit import archive, history
 from lab.testkit.playbook import Controller, Outcome
 
 BACKUP = "/root/backup"
+WITHOUT_SECRETS = ("-e", "evnode_backup_secrets=false")
+ENCRYPTED = ("-e", "evnode_backup_secrets=encrypted")
 
 
 def save_secrets(lab: Settings, directory: Path) -> None:
@@ -28,6 +30,13 @@ def save_secrets(lab: Settings, directory: Path) -> None:
     directory.mkdir()
     for name, path in files.items():
         (directory / name).write_text(machine.execute(lab.hosts[0], ["cat", path]).stdout, encoding="utf-8")
+
+
+def use_vault_password(controller: Controller) -> None:
+    """Give all later runs of a controller a Vault password."""
+    path = controller.directory / "vault-password"
+    path.write_text("a Vault password\n", encoding="utf-8")
+    controller.environment["ANSIBLE_VAULT_PASSWORD_FILE"] = str(path)
 
 
 def download_backup(lab: Settings, outcome: Outcome, tar: Path) -> int:
@@ -110,7 +119,7 @@ class Recovery:
         note(f"cluster {number}: migrated in {migrated.seconds:.0f} s; all nodes agree on blocks 1 to {top}")
 
 
-def prepare_recovery(controller: Controller, witness: Host, secrets: Path, **extra_settings: object) -> Recovery:
+def prepare_recovery(controller: Controller, witness: Host, secrets: Path | None, **extra_settings: object) -> Recovery:
     """Start a full node on `witness`, from which a restore can get the blocks after the backup."""
     lab, layout = controller.lab, controller.lab.layout
     full_node.start(lab, witness, controller)
@@ -124,8 +133,9 @@ def prepare_recovery(controller: Controller, witness: Host, secrets: Path, **ext
     binary = shutil.copy(machine.root(lab.hosts[0]) / layout.binary.lstrip("/"), controller.directory / "node-binary")
     settings: dict[str, object] = {
         "evnode_restore_from": BACKUP,
+        "evnode_restore_sha256": "none",
         "evnode_program": str(binary),
-        "evnode_restore_secrets": str(secrets),
+        "evnode_restore_secrets": str(secrets or ""),
         "evnode_restore_full_nodes": [f"{witness.address}:{layout.ports['rpc']}"],
         "evnode_extra_peers": [f"/ip4/{witness.address}/tcp/{layout.ports['p2p']}/p2p/{peer_id}"],
         **extra_settings,

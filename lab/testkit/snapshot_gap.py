@@ -42,7 +42,7 @@ def create(lab: Settings) -> Gap:
     leader = power.wait_for_leader(lab)
     member, other = (host for host in lab.hosts if host != leader)
     stored = _stop_with_complete_store(lab, member)
-    store = guard.find_in_home(lab, member, "*.store")
+    store = guard.find_in_home(lab, member, "data/cluster")
     run(["cp", "-a", "--sparse=always", str(store), f"{store}.old"])
     history.wait_for_height(lab, (history.height(lab, leader) or stored) + _MISSED_BLOCKS, [leader, other])
     with _short_log_without_blocks(lab):

@@ -14,16 +14,16 @@ from lab.testkit.playbook import Controller, ansible_binary
 _TIMEOUT_S = 600
 
 
-def build_tarball(directory: Path, environment: str = "") -> Path:
-    """Build the collection from this checkout, with the ansible-core of a virtual environment."""
-    galaxy = ansible_binary("ansible-galaxy", environment)
+def build_tarball(directory: Path) -> Path:
+    """Build the collection from this checkout."""
+    galaxy = ansible_binary("ansible-galaxy")
     argv: list[str | Path] = [galaxy, "collection", "build", "--output-path", directory / "built", CHECKOUT]
     subprocess.run(argv, check=True, timeout=_TIMEOUT_S, stdout=subprocess.DEVNULL)
     (tarball,) = (directory / "built").glob("*.tar.gz")
     return tarball
 
 
-def install_tarball(lab: Settings, directory: Path, tarball: Path, environment: str = "") -> Controller:
+def install_tarball(lab: Settings, directory: Path, tarball: Path) -> Controller:
     """Return a controller with an empty working directory and the collection installed beside it."""
     collections, empty = directory / "collections", directory / "empty"
     empty.mkdir()
@@ -31,11 +31,10 @@ def install_tarball(lab: Settings, directory: Path, tarball: Path, environment: 
         lab,
         directory,
         playbook="evnode.sequencer_ha.migrate",
-        ansible=ansible_binary("ansible-playbook", environment),
         cwd=empty,
         collections=collections,
     )
-    galaxy = ansible_binary("ansible-galaxy", environment)
+    galaxy = ansible_binary("ansible-galaxy")
     argv: list[str | Path] = [galaxy, "collection", "install", "--offline", "-p", collections, tarball]
     subprocess.run(
         argv, check=True, timeout=_TIMEOUT_S, stdout=subprocess.DEVNULL, cwd=empty, env=controller.environment

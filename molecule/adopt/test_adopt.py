@@ -26,6 +26,8 @@ EXECUTION = adoption.EXECUTION
 BYTECODE = False  # root must load only the code that it would load on a real host
 NEW_ACCOUNT, NEW_HOME = "ev-node", "/var/lib/ev-node/home"
 
+pytestmark = pytest.mark.extended
+
 
 @pytest.fixture(scope="module", params=["compose", "tmux"])
 def sequencer(request: pytest.FixtureRequest, lab: Settings, controller: Controller) -> Sequencer:

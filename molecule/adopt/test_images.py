@@ -20,7 +20,7 @@ PACKAGES = container.PACKAGES
 EXECUTION = adoption.EXECUTION
 
 
-@pytest.fixture(scope="module", params=["reth", "podman"])
+@pytest.fixture(scope="module", params=["reth", pytest.param("podman", marks=pytest.mark.extended)])
 def sequencer(request: pytest.FixtureRequest, lab: Settings, controller: Controller) -> Sequencer:
     """A new chain that is started in one of the ways."""
     if request.param_index:
@@ -39,6 +39,7 @@ def test_nobody_starts_the_old_process_by_accident(sequencer: Sequencer) -> None
     sequencer.reboot()
 
 
+@pytest.mark.extended
 def test_new_machines_run_the_programs_too(sequencer: Sequencer) -> None:
     if not sequencer.has_client:
         pytest.skip("not applicable: its program runs on every host")

@@ -13,13 +13,11 @@ import yaml
 from lab import chain, fleet, machine, network
 from lab.settings import Host, Settings
 from lab.testkit import history, host_faults, operator, power
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import Controller
 from lab.testkit.stream import Stream
 
 HOSTS = 3
 DISK = "loop"
-PACKAGES = "haproxy"
-SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
 LAG_BLOCKS = 25
 
 
@@ -45,8 +43,9 @@ def test_a_full_root_disk_is_not_a_lost_host(cluster: Settings, controller: Cont
     assert "No space left on device" in status.reasons()["disk-full", "node-3"]
     assert "No space left on device" in refused.text and refused.code != 0, refused.tail()
     assert "lost" not in status.outcome.text.partition("WARNING")[2] + refused.text
-    # Or the service would report its failed write for ten more minutes.
-    machine.execute(cluster.hosts[2], ["systemctl", "restart", f"evnode-watch-{cluster.layout.unit}"])
+    # Or the services would report their failed writes for ten more minutes.
+    services = [f"evnode-{name}-{cluster.layout.unit}" for name in ("watch", "guard")]
+    machine.execute(cluster.hosts[2], ["systemctl", "restart", *services])
     stopped = operator.run(controller, "status", "--tags", "status")
     if operator.list_commands(stopped, "run "):
         operator.follow(controller, stopped, "run ")

@@ -6,16 +6,13 @@
 from __future__ import annotations
 
 import pytest
-import yaml
 
 from lab.settings import Settings
 from lab.testkit import history
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import Controller
 from lab.testkit.replay import replay
 
 HOSTS = 3
-PACKAGES = "haproxy"
-SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
 TRACES = {
     "interrupted-catch-up": [
         "the node of node-1 stops",

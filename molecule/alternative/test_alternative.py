@@ -24,11 +24,10 @@ from lab.testkit import history, power
 from lab.testkit.awx import Awx
 from lab.testkit.clients import Client
 from lab.testkit.disk import runtime_state
-from lab.testkit.playbook import Controller, ansible_binary
+from lab.testkit.playbook import Controller
 from lab.testkit.tarball import build_tarball, install_tarball
 
 LAYOUT = "alternative"
-NEWEST = ".venv-next"
 HOSTS = 3
 # ev-node's test application writes its whole state into every block, so a higher rate creates gigabytes of data.
 RATE = 5.0
@@ -36,12 +35,12 @@ RATE = 5.0
 
 @pytest.fixture(scope="module")
 def tarball(directory: Path) -> Path:
-    return build_tarball(directory, NEWEST)
+    return build_tarball(directory)
 
 
 @pytest.fixture(scope="module")
 def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
-    found = install_tarball(lab, directory, tarball, NEWEST)
+    found = install_tarball(lab, directory, tarball)
     # An operator may have configured another strategy for other playbooks.
     found.environment["ANSIBLE_STRATEGY"] = "free"
     return found
@@ -80,7 +79,6 @@ def test_installed_collection_has_the_same_plan_as_the_checkout(
         lab,
         directory / "from-tarball",
         playbook="evnode.sequencer_ha.migrate",
-        ansible=ansible_binary("ansible-playbook", NEWEST),
         cwd=directory / "empty",
         collections=directory / "collections",
         settings=workflow.settings,
@@ -112,7 +110,7 @@ def test_cluster_continues_at_the_next_block(
 def test_the_report_outlives_the_job(workflow: Awx, migration: int, note: Callable[[str], None]) -> None:
     newest = max(workflow.reports.glob("*.json"))
     report = json.loads(newest.read_text(encoding="utf-8"))
-    assert report["plan"]["approved"]
+    assert report["plan"]["approved"] and report["commands"]["started_by"] == "operator on AWX job 2"
     assert report["handovers"][0]["height"] == workflow.artifacts["evnode_last_block"]
     assert newest.with_suffix(".html").exists()
     events = list(workflow.directory.glob("artifacts/*-migrate/job_events/*.json"))
@@ -162,7 +160,7 @@ def test_survey_answers_reach_the_playbook_as_texts(lab: Settings, workflow: Awx
     assert moved.code == 0 and power.wait_for_leader(lab) == successor, moved.tail()
 
     before = {host.name: runtime_state(lab, host)["MainPID"] for host in lab.hosts}
-    restarted = workflow.launch("evnode: restart", evnode_restart=f"{leader.name},{other.name}", evnode_reboot="false")
+    restarted = workflow.launch("evnode: restart", evnode_restart=f"{leader.name}, {other.name}", evnode_reboot="false")
     assert restarted.code == 0, restarted.tail()
     assert [host for host in lab.hosts if runtime_state(lab, host)["MainPID"] == before[host.name]] == [successor]
 

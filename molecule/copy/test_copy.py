@@ -25,8 +25,8 @@ from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
 VOLATILE = False  # or else the checkpoint copies every file
-ANSIBLE = ".venv-oldest"
-SETTINGS = {"evnode_seed": "copy"}
+# With the proxy, the stage sync would also change the sequencer's host.
+SETTINGS = {"evnode_seed": "copy", "evnode_client_proxy": False, "evnode_self_repair": False}
 STAGING = ("provision", "secrets", "peer_ids", "sync", "config")
 
 

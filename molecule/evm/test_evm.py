@@ -35,14 +35,7 @@ pytestmark = pytest.mark.extended
 
 HOSTS = 3
 EXECUTION = "geth"
-SETTINGS = {
-    "evnode_seed": "copy",
-    "evnode_execution_service": execution.UNIT,
-    "evnode_intake_ports": [execution.ETH_PORT],
-    "evnode_watch_port": 9310,
-}
-# To install a client, its unit is found by the port that the node connects to, unless a proxy listens there.
-BY_PORT = () if execution.needs_proxy() else ("-e", "evnode_seed=follow", "-e", "evnode_execution_service=")
+SETTINGS = {"evnode_seed": "copy", "evnode_intake_ports": [execution.ETH_PORT]}
 IDENTITY_FILES = ("geth/nodekey", "jwt.hex")
 UNIT_FILE = f"/etc/systemd/system/{execution.UNIT}.service"
 PATHS = (execution.BINARY, execution.HOME, "/etc/ethereum", UNIT_FILE)
@@ -103,11 +96,11 @@ def interrupted_checkpoint(lab: Settings, hosts: dict[str, Any], refused: str) -
 def prepared(lab: Settings, controller: Controller, interrupted_checkpoint: int) -> int:
     """Install clients on the new members, after a run in check mode. Return the prior height."""
     before = chain.wait_for_blocks(lab, lab.hosts[0], above=interrupted_checkpoint + 3)
-    checked = controller.run("check", "--check", "--tags", "preflight,plan,provision", *BY_PORT)
+    checked = controller.run("check", "--check", "--tags", "preflight,plan,provision")
     assert checked.code == 0, checked.errors()
     assert "Install the sequencer's execution client on node-2, node-3:" in checked.text
     assert [client_artifacts(host) for host in lab.hosts[1:]] == [[], []]
-    outcome = controller.run("prepare", "--tags", "provision,secrets,peer_ids", *BY_PORT)
+    outcome = controller.run("prepare", "--tags", "provision,secrets,peer_ids")
     assert outcome.code == 0, outcome.errors()
     assert [len(client_artifacts(host)) for host in lab.hosts] == [len(PATHS) + 1] * len(lab.hosts)
     return before
@@ -121,7 +114,9 @@ def migration(lab: Settings, controller: Controller, prepared: int) -> Migration
         # The verify stage runs later, together with status.
         outcome = controller.run("migrate", "--skip-tags", "verify")
         assert outcome.code == 0, outcome.errors()
-    assert "and the execution client's data (" in " ".join(" ".join(controller.report()["plan"]["text"]).split())
+    plan = " ".join(" ".join(controller.report()["plan"]["text"]).split())
+    assert "and the execution client's data (" in plan
+    assert f"{execution.UNIT}.service on node-1, node-2, node-3. Self-repair may restart it" in plan
     receipt = history.receipt(lab, lab.hosts[0])
     return Migration(receipt["n"], receipt["hash"], sender, identity_files, prepared)
 
@@ -175,7 +170,7 @@ def test_every_transaction_was_mined_once(lab: Settings, migration: Migration, n
 
 
 def test_status_shows_node_and_client(lab: Settings, controller: Controller, migration: Migration) -> None:
-    outcome = controller.run("status", "--tags", "status,verify")
+    outcome = controller.run("status", "--tags", "status")
     assert outcome.code == 0, outcome.errors()
     assert re.search(r"behind +block age +raft index +client +unit", outcome.text)
     for host in lab.hosts:
@@ -195,6 +190,18 @@ def test_client_that_lost_a_block_receives_it_again(
     outcome = controller.run("behind", "--tags", "cutover")
     assert outcome.code == 0, outcome.errors()
     assert evm.wait_for_equal_heads(lab) > height
+
+
+def test_repair_starts_a_stopped_client_and_keeps_it_in_self_repair(
+    lab: Settings, controller: Controller, migration: Migration
+) -> None:
+    host = next(host for host in lab.hosts if host != power.wait_for_leader(lab))
+    machine.execute(host, ["systemctl", "stop", lab.layout.unit, execution.UNIT])
+    controller.run_tags("repair")
+    evm.wait_for_equal_heads(lab)
+    for member in lab.hosts:
+        monitor = machine.execute(member, ["systemctl", "cat", f"evnode-da-{lab.layout.unit}"]).stdout
+        assert re.search(rf"client_unit\W+{execution.UNIT}\W", monitor), member.name
 
 
 def hosts_with_outdated_client(lab: Settings) -> list[str]:
@@ -376,15 +383,20 @@ def wait_for_peers(lab: Settings, expected: list[int]) -> None:
 
 @pytest.fixture(scope="module")
 def unpeered(lab: Settings, controller: Controller, migration: Migration) -> dict[str, Any]:
-    """The report of the second migration, which must neither change nor restart the operator's client."""
+    """The report of the second migration, which must neither reconfigure nor restart the operator's client.
+
+    This is the only migration that names the client's unit.
+    """
     first = lab.hosts[0]
     set_operators_flags(lab, "--maxpeers 0 --port 0")
     chain.wait_for_blocks(lab, first, above=execution.head(first)[0])
-    show_unit = ["systemctl", "show", "--property=MainPID,ExecStart,DropInPaths", execution.UNIT]
+    show_unit = ["systemctl", "show", "--property=MainPID,ExecStart", execution.UNIT]
     before = re.sub("start_time.*", "", machine.execute(first, show_unit).stdout)
-    outcome = controller.run("follow", "-e", "evnode_seed=follow", *BY_PORT)
+    outcome = controller.run("follow", "-e", "evnode_seed=follow", "-e", f"evnode_execution_service={execution.UNIT}")
     assert outcome.code == 0, outcome.errors()
     assert re.sub("start_time.*", "", machine.execute(first, show_unit).stdout) == before
+    drop_ins = machine.execute(first, ["systemctl", "show", "--value", "--property=DropInPaths", execution.UNIT]).stdout
+    assert [path.rpartition("/")[2] for path in drop_ins.split() if "evnode" in path] == ["evnode-mounts.conf"]
     return controller.report()
 
 

@@ -19,7 +19,6 @@ from pathlib import Path
 
 import pytest
 import requests
-import yaml
 from websockets.sync.client import connect
 
 from lab import execution, fleet, machine, network
@@ -28,15 +27,14 @@ from lab.settings import Host, Settings
 from lab.shell import run, wait_for
 from lab.testkit import front_ends, haproxy, history, keepalived, partial_faults, power
 from lab.testkit.front_end_wallets import Endpoint, finish, run_wallets, wait_for_deliveries
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import Controller
 from lab.testkit.wallet import Audit, Transaction, list_unexplained_losses
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy keepalived nginx-light"
+PACKAGES = "keepalived nginx-light"
 NODE_SETTINGS = {"node.block_time": "500ms"}
 # With the name of node-1's reth, self-repair can remove the block that a failed leader abandons.
-SETTINGS = {**yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8")), "evnode_execution_service": execution.UNIT}
 FLOATING, STICKY, NGINX, TO_LEADER = "floating address", "sticky load balancer", "nginx", "load balancer to the leader"
 RECOVERY_TIMEOUT_S = 900
 RISE_S, FALL_S = 10, 30

@@ -17,22 +17,20 @@ from pathlib import Path
 
 import pytest
 import requests
-import yaml
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import HEALTH_PATH
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.client_proxy import HEALTH_PATH
 from lab import execution, fleet, machine, network
 from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import abandoned_block, evm, front_ends, history, power
 from lab.testkit.awx import Awx
 from lab.testkit.ledger import Ledger
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import Controller
 from lab.testkit.wallet import FILTER, SUBSCRIPTION, Wallet, list_unexplained_losses
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy nginx-light"
-SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
+PACKAGES = "nginx-light"
 MAX_BLOCKS_WHILE_ISOLATED = 20
 """A member notices its isolation about as soon as the others elect a leader. Its last-leader route would last 30 s."""
 
@@ -66,7 +64,7 @@ def first(lab: Settings) -> Host:
 
 @pytest.fixture(scope="module")
 def awx(lab: Settings, directory: Path) -> Awx:
-    return Awx(lab, directory / "awx", SETTINGS)
+    return Awx(lab, directory / "awx", {})
 
 
 def test_migration(lab: Settings, awx: Awx, first: Host, note: Callable[[str], None]) -> None:
@@ -87,6 +85,7 @@ def test_migration(lab: Settings, awx: Awx, first: Host, note: Callable[[str], N
     assert FILTER not in {each.stream for each in audit.interruptions}
 
 
+@pytest.mark.extended
 def test_a_setting_that_was_changed_after_the_approval_is_refused(
     lab: Settings, awx: Awx, note: Callable[[str], None]
 ) -> None:

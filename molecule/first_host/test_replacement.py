@@ -8,17 +8,14 @@ from __future__ import annotations
 import time
 
 import pytest
-import yaml
 
 from lab import fleet, machine
 from lab.settings import Host, Settings
 from lab.testkit import history, power
 from lab.testkit.ledger import Ledger
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import Controller
+from lab.testkit.recovery import WITHOUT_SECRETS
 from lab.testkit.stream import Stream
-
-PACKAGES = "haproxy"
-SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
 
 
 @pytest.fixture(scope="module")
@@ -39,7 +36,7 @@ def test_status_backup_and_lead_work_while_it_is_off(
 ) -> None:
     assert ("unreachable", "node-1") in controller.run_status().reasons()
     with Stream(lab, survivors):
-        backup = controller.run_tags("backup")
+        backup = controller.run_tags("backup", *WITHOUT_SECRETS)
         successor = find_follower(lab, survivors)
         controller.run_tags("lead", "-e", f"evnode_leader={successor.name}")
     assert "settings from the records of node-2" in backup.text and "Wrote the backup" in backup.text

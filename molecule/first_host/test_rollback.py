@@ -12,11 +12,9 @@ from lab import fleet, machine
 from lab.settings import Host, Settings
 from lab.testkit import history, power
 from lab.testkit.ledger import Ledger
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import Controller
 from lab.testkit.stream import Stream
 
-PACKAGES = "haproxy"
-SETTINGS = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
 NAMED = ("-e", "evnode_rollback_to=node-3", "-e", "evnode_rollback_lost=node-1")
 
 

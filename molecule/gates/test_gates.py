@@ -6,6 +6,7 @@
 from __future__ import annotations
 
 import contextlib
+import os
 from collections.abc import Callable, Iterator, Sequence
 
 import pytest
@@ -24,6 +25,17 @@ HOSTS = 3
 REST = "cutover,verify,finalize"
 # A cutover waits for whatever this scenario has taken down. The default timeout suits hosts that are merely slow.
 CUTOVER = ("--tags", "cutover", "-e", "evnode_health_timeout=20")
+
+
+@pytest.mark.parametrize("tags", ["plan", "provision,secrets"])
+def test_no_secret_goes_to_a_host_whose_key_is_not_checked(
+    lab: Settings, controller: Controller, monkeypatch: pytest.MonkeyPatch, tags: str
+) -> None:
+    monkeypatch.setitem(controller.environment, "ANSIBLE_HOST_KEY_CHECKING", "False")  # as AWX does
+    outcome = controller.run("unverified", "--tags", tags)
+    assert outcome.code != 0 and "SSH does not check the host key of node-2, node-3" in outcome.text, outcome.tail()
+    assert outcome.count("changed") == 0 and "Inspect the hosts and the network" not in outcome.text
+    assert not any(os.path.lexists(f"{machine.root(host)}{lab.layout.passphrase_file}") for host in lab.hosts[1:])
 
 
 @pytest.fixture(scope="module")

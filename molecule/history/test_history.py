@@ -19,7 +19,6 @@ from lab.testkit import alerts, guard, history, power, snapshot_gap
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
-SETTINGS = {"evnode_watch_port": 9310}
 
 
 def batches(text: str) -> list[dict[str, Any]]:

@@ -26,10 +26,11 @@ from lab.settings import Host, Settings
 from lab.shell import wait_for
 from lab.testkit import history, power
 from lab.testkit.playbook import Controller, PlaybookRun
+from lab.testkit.recovery import WITHOUT_SECRETS
 
 EXECUTION = "geth"
 # The operator's own clients do not dial each other, so the chain would never be healthy with peering.
-SETTINGS = {"evnode_execution_service": execution.UNIT, "evnode_copy_max_stop": 1800, "evnode_execution_peering": False}
+SETTINGS = {"evnode_copy_max_stop": 1800, "evnode_execution_peering": False}
 SIZE = int(os.environ.get("LAB_STATE_GIB", "4")) << 30
 STATE = f"{execution.HOME}/geth/mdbx.dat"
 # Scaled down, so that this file exceeds the limit as a real database exceeds the default.
@@ -104,7 +105,7 @@ def node_pids(lab: Settings, hosts: list[Host]) -> dict[str, set[int]]:
 
 
 def backup_of(source: Host) -> list[str]:
-    return ["--tags", "backup", "-e", f"evnode_backup_from={source.name}"]
+    return ["--tags", "backup", "-e", f"evnode_backup_from={source.name}", *WITHOUT_SECRETS]
 
 
 def rebuild_of(target: Host, source: Host) -> list[str]:

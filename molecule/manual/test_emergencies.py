@@ -9,7 +9,6 @@ import copy
 import re
 
 import pytest
-import yaml
 
 from lab import chain, execution, fleet, machine, network
 from lab.shell import wait_for
@@ -21,7 +20,7 @@ from lab.testkit.manual_steps import assert_one_growing_chain
 pytestmark = pytest.mark.extended
 
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy restic"
+PACKAGES = "restic"
 OUTAGE, ROLLBACK, BACKUP = "docs/troubleshoot/outage.md", "docs/migrate/rollback.md", "docs/operate/backup.md"
 REPOSITORY, PASSWORD_FILE = "/srv/restic", "/root/restic-password"
 LOCAL_REPOSITORY = {"sftp:backup-host:/evnode": REPOSITORY}
@@ -34,9 +33,13 @@ def controller(lab, directory):
 
 @pytest.fixture(scope="module")
 def cluster(controller):
-    recovery.save_secrets(controller.lab, controller.directory / "secrets")
+    write_settings(controller, "evnode_backup_secrets: false\n")
     controller.run_tags("all")
     return controller.lab
+
+
+def write_settings(controller, text):
+    (controller.directory / "inventory/group_vars/all.yml").write_text(text, encoding="utf-8")
 
 
 def wait_until_no_leader(cluster):
@@ -61,7 +64,7 @@ def test_one_host_is_lost_and_another_node_is_stopped(controller, cluster):
 
 
 def test_back_up_with_a_member_down(controller, cluster):
-    with Procedure(controller, "docs/reference/backup.md#with-a-member-down") as page:
+    with Procedure(controller, f"{BACKUP}#with-a-member-down") as page:
         assert "Wrote the backup" in page.run("backup").text
     power.wait_for_leader(cluster, cluster.hosts[:2])
     fleet.power_on(cluster, cluster.hosts[2:])
@@ -71,7 +74,7 @@ def test_back_up_with_a_member_down(controller, cluster):
 def test_reset_the_recorded_raft_indexes(controller, cluster):
     host = cluster.hosts[0]
     places = {"the host that the message names": [host]}
-    with Procedure(controller, "docs/reference/recovery.md#reset-the-recorded-raft-indexes", places=places) as page:
+    with Procedure(controller, "docs/operate/services.md#reset-the-recorded-raft-indexes", places=places) as page:
         page.run_on_hosts("raft-logs.json")
     assert machine.pids(host, f"evnode-watch-{cluster.layout.unit}.service")
 
@@ -148,6 +151,8 @@ def checksum(controller, cluster):
     fleet.run_on_each(cluster.hosts, lambda host: machine.execute(host, ["sh", "-ec", script]))
     places = {"every member": cluster.hosts}
     with Procedure(controller, f"{BACKUP}#backups", values=LOCAL_REPOSITORY, places=places) as page:
+        write_settings(controller, page.take("yaml"))
+        page.run("openssl")
         written = page.run("backup").text
         page.run_on_hosts("restic backup")
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", written)[0]
@@ -160,7 +165,7 @@ def checksum(controller, cluster):
 def restore(lab, controller, checksum):
     """Start the full node, which has the blocks after the backup."""
     execution.install_with_peers(lab, lab.hosts[3], re.findall(r"enode://[\w@.:]+", controller.run_tags("status").text))
-    return recovery.prepare_recovery(controller, lab.hosts[3], controller.directory / "secrets")
+    return recovery.prepare_recovery(controller, lab.hosts[3], None)
 
 
 def test_roll_back_to_another_member(controller, cluster, restore):
@@ -183,17 +188,13 @@ def test_restore(lab, controller, cluster, checksum, restore):
     values = {
         **LOCAL_REPOSITORY,
         "f135...": checksum,
-        "/srv/chain/evm": restore.settings["evnode_program"],
-        "/srv/chain/secrets": restore.settings["evnode_restore_secrets"],
         "12D3KooW...": restore.settings["evnode_extra_peers"][0].rpartition("/")[2],
     }
     with_full_node = copy.copy(controller)
     with_full_node.lab = lab  # for the address of node-4
     with Procedure(with_full_node, f"{BACKUP}#restore", values=values) as page:
         page.run_on_hosts("restic restore")
-        # The lab keeps the JWT secret outside the usual locations, which a restore wants confirmed.
-        confirmed = yaml.safe_dump({"evnode_overrides": {"jwt_file": "/etc/ethereum/jwt.hex"}})
-        (controller.directory / "restore.yml").write_text(page.take("yaml") + confirmed, encoding="utf-8")
+        (controller.directory / "restore.yml").write_text(page.take("yaml"), encoding="utf-8")
         page.run("--check")
         assert history.mode(cluster, first) is None
         waiting = page.run("restore", fails=True)

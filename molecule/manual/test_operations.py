@@ -18,7 +18,7 @@ from lab.testkit.manual_steps import assert_one_growing_chain
 pytestmark = pytest.mark.extended
 
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy restic"
+PACKAGES = "restic"
 MEMBERS, UPGRADE, ROLLBACK = "docs/operate/members.md", "docs/operate/upgrade.md", "docs/migrate/rollback.md"
 
 

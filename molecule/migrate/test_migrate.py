@@ -22,13 +22,13 @@ from lab import chain, fleet, machine
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import fence, history, leaks, power
+from lab.testkit import archive, fence, history, leaks, power
 from lab.testkit.clients import Client
 from lab.testkit.disk import Baseline
 from lab.testkit.playbook import Controller, Outcome
 
 HOSTS = 3
-BYTECODE = False  # one scenario of CI loads the modules as a real host does
+BYTECODE = not os.environ.get("LAB_EXTENDED")  # an extended run loads the modules as a real host does
 # In CI, installations and unit tests write to the same disk, so preflight would at times refuse it as too slow.
 VOLATILE = not os.environ.get("LAB_EXTENDED")
 # ev-node's test application writes its whole state into every block, so a higher rate creates gigabytes of data.
@@ -122,10 +122,18 @@ def test_cluster_continues_at_the_next_block(lab: Settings, migration: Migration
     assert history.cluster_problems(lab, migration.n, migration.hash) == []
 
 
+def test_an_existing_backup_job_still_saves_the_blocks(lab: Settings, migration: Migration) -> None:
+    for host in lab.hosts:
+        assert archive.missing_from_home(lab, host) == []
+        # unsafe-clean stops at this file, also as root.
+        first = f'cd {lab.layout.home}/data; rm -r "$(LC_ALL=C ls -A | head -n 1)"'
+        assert "not permitted" in machine.execute(host, ["sh", "-c", first], check=False).stderr
+
+
 def test_a_migration_ends_with_the_next_steps(migration: Migration) -> None:
     steps = migration.outcome.text.rpartition("Next steps:")[2]
-    assert "data.store to your backup jobs" in steps
-    assert "3. Protect node-2, node-3" in steps
+    assert "backup jobs" not in steps
+    assert "2. Protect node-2, node-3" in steps
 
 
 def test_a_migration_and_status_need_few_module_calls(
@@ -138,7 +146,7 @@ def test_a_migration_and_status_need_few_module_calls(
     calls = migration.outcome.module_calls()
     # Both followers restart once. On a busy machine, one may also have missed the cutover, and is started for that.
     late_starts = max(calls.count("Start the member and wait for the sync") - 2, 0)
-    assert 0 < len(calls) - late_starts <= 80
+    assert 0 < len(calls) - late_starts <= 106
     note(f"module calls of the migration: {len(calls)}")
 
 
@@ -270,7 +278,7 @@ def test_a_second_run_changes_nothing(lab: Settings, controller: Controller, mig
     assert outcome.code == 0, outcome.errors()
     assert outcome.count("changed") == 0
     assert "Already migrated" in outcome.text
-    assert 0 < len(outcome.module_calls()) <= 15
+    assert 0 < len(outcome.module_calls()) <= 19
     assert before.changes() == []
 
 
@@ -295,7 +303,8 @@ def leftovers(lab: Settings) -> str:
     command = ["systemctl", "show", "--property=DropInPaths,NeedDaemonReload,UnitFileState", unit]
     output = machine.execute(lab.hosts[0], command).stdout
     expected = {
-        f"DropInPaths=/etc/systemd/system/{unit}.d/zz-evnode-ha.conf",
+        f"DropInPaths=/usr/local/lib/systemd/system/{unit}.d/evnode-mounts.conf "
+        f"/etc/systemd/system/{unit}.d/zz-evnode-ha.conf",
         "NeedDaemonReload=no",
         "UnitFileState=enabled",
     }

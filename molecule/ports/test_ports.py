@@ -168,9 +168,11 @@ def test_each_chain_gets_ports_of_its_own(
     refused = controller.run("same-ports", inventory=path)
     assert refused.code != 0 and "port-taken" in refused.text, refused.tail()
     free = re.search(r"free on all members, (\d+) for example", refused.text)
-    assert free, refused.tail()
+    watch = re.search(r"Set evnode_watch_port [^.]+ for example to (\d+)", refused.text)
+    assert free and watch, refused.tail()
 
-    outcome = controller.run("testnet", "-e", f"evnode_raft_port={free[1]}", inventory=path)
+    ports = f"evnode_raft_port={free[1]} evnode_watch_port={watch[1]}"
+    outcome = controller.run("testnet", "-e", ports, inventory=path)
     assert outcome.code == 0, outcome.errors()
     assert controller.report()["missing_protections"] == []
     assert "can reach the members' Raft port" not in outcome.text

@@ -1,5 +1,5 @@
 ---
-# Power losses that discard unflushed data, and a member in a crash loop.
+# Power losses that discard unflushed data, a frozen follower, and a member in a crash loop.
 verifier:
   name: testinfra
   directory: .

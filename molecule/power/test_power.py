@@ -1,10 +1,11 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""After crashes and power losses, the cluster continues with its one history, or stops and says what to do."""
+"""After crashes, freezes and power losses, the cluster continues with its one history, or stops and says what to do."""
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable
 
@@ -13,11 +14,14 @@ import pytest
 from lab import fleet, machine
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import crash_loop, history, power
+from lab.testkit import crash_loop, history, lost_state, power
 from lab.testkit.ledger import Ledger
+from lab.testkit.manual import Procedure
 from lab.testkit.playbook import Controller
+from lab.testkit.self_repair import freeze, repair_log
 
 HOSTS = 3
+SETTINGS = {"evnode_service": "ev-node"}  # for an inventory directory, as in the manual's commands
 DISK = "loop"
 
 
@@ -42,6 +46,50 @@ def test_the_chain_continues_after_a_power_loss_of_all_members(
     loss = power.lose_power(lab, ledger)
     assert loss.problems == []
     note(str(loss))
+
+
+def test_a_member_that_boots_with_an_empty_raft_directory_does_not_vote(
+    lab: Settings, controller: Controller, ledger: Ledger
+) -> None:
+    """With the lagging member, it would elect a leader that signs the old leader's last heights again."""
+    outage = lost_state.boot_without(lab, ledger, lost_state.Loss(lost_state.RAFT, is_older_copy=False))
+    assert ledger.find_second_blocks() == []
+    assert history.leaders(lab) == []
+
+    refused = controller.run("no-quorum", "--tags", "repair")
+    assert refused.code != 0, refused.tail()
+    assert f"{outage.victim.name} has an empty or missing Raft directory" in refused.text, refused.tail()
+    assert history.leaders(lab) == []
+
+    fleet.power_on(lab, [outage.leader])
+    power.wait_for_leader(lab, [outage.leader, outage.lagging])
+    with Procedure(
+        controller, "docs/troubleshoot/outage.md#raft-state-lost", values={"node-3": outage.victim.name}
+    ) as page:
+        page.run("status")
+        page.run("repair")
+    power.wait_for_leader(lab)
+    assert ledger.find_second_blocks() == []
+
+
+@pytest.mark.skipif(bool(os.environ.get("EVNODE_BINARY")), reason="not applicable: only the stand-in can be frozen")
+@pytest.mark.usefixtures("ledger")
+def test_a_frozen_follower_repairs_itself(lab: Settings) -> None:
+    """Both followers freeze, so that the test need not wait for the turn of one."""
+    leader = power.wait_for_leader(lab)
+    pids = machine.pids(leader, f"{lab.layout.unit}.service")
+    markers = {host.name: freeze(lab, host) for host in lab.hosts if host != leader}
+
+    def frozen() -> str | None:
+        logs = [repair_log(lab, lab.host(name))[-300:] for name in markers]
+        return f"frozen: {logs}" if all(marker.exists() for marker in markers.values()) else None
+
+    wait_for("a repair", frozen, timeout=600, interval=2)
+    (repaired,) = (lab.host(name) for name, marker in markers.items() if not marker.exists())
+    for marker in markers.values():
+        marker.unlink(missing_ok=True)
+    assert "Restarting the node, because its DA-included height is frozen (repair 1)" in repair_log(lab, repaired)
+    assert machine.pids(power.wait_for_leader(lab), f"{lab.layout.unit}.service") == pids
 
 
 @pytest.mark.extended

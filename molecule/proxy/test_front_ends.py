@@ -18,7 +18,6 @@ pytestmark = pytest.mark.extended
 
 HOSTS = 3
 PACKAGES = front_ends.PACKAGES
-SETTINGS = {"evnode_client_proxy": True}
 CHANGES = {
     "migrate": (),
     "lead": ("--tags", "lead", "-e", "evnode_leader=node-2"),

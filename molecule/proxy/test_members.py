@@ -19,9 +19,7 @@ from lab.testkit.stream import Stream
 
 pytestmark = pytest.mark.extended
 
-PACKAGES = "haproxy"
 SETTINGS = {
-    "evnode_client_proxy": True,
     # With this lease, the removed member still accepts transactions after the others have committed the rollback.
     "evnode_config_overrides": {f"raft.{name}_timeout": "5s" for name in ("heartbeat", "election", "leader_lease")},
 }

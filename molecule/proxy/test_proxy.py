@@ -23,9 +23,8 @@ from lab.testkit.stream import Stream
 
 HOSTS = 3
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
-PACKAGES = front_ends.PACKAGES if EXTENDED else "haproxy"
+PACKAGES = front_ends.PACKAGES if EXTENDED else ""
 NGINX_PORTS = (front_ends.HOST_PORT, front_ends.CONTAINER_PORT) if EXTENDED else ()
-SETTINGS = {"evnode_client_proxy": True}
 PENDING_LIMIT = 40
 NODE_SETTINGS = {"node.max_pending_headers_and_data": PENDING_LIMIT}
 PENDING = "awk '/^evnode_ha_height/ {h = $2} /^evnode_ha_da_submitted_height/ {s = $2} END {print h - s}'"
@@ -135,9 +134,43 @@ def test_a_second_run_changes_nothing(controller):
     assert "Acquire the run lock on the member" not in again.text
 
 
+@pytest.mark.extended
+def test_repair_installs_the_drain_for_stops_by_hand_without_a_restart(lab, controller):
+    unit = lab.layout.unit
+    for host in lab.hosts:
+        files = f"/etc/systemd/system/evnode-drain-{unit}.service /usr/local/lib/evnode-drain-{unit}.pyz"
+        sh(host, f"systemctl disable --now evnode-drain-{unit}; rm {files}; systemctl daemon-reload")
+    pids = [machine.pids(host, f"{unit}.service") for host in lab.hosts]
+    assert set(controller.run_status().reasons()) == {("drain", host.name) for host in lab.hosts}
+    outcome = controller.run_tags("repair")
+    assert "Health: healthy" in outcome.text and "needs a restart" not in outcome.text, outcome.tail()
+    assert [machine.pids(host, f"{unit}.service") for host in lab.hosts] == pids
+
+
 def test_restart_of_the_leader(lab, run_unnoticed):
     leader = power.wait_for_leader(lab)
     run_unnoticed("restart", "--tags", "restart", "-e", f"evnode_restart={leader.name}", nginx_ports=NGINX_PORTS)
+
+
+@pytest.mark.parametrize("verb", ["restart"] * (3 if EXTENDED else 1) + ["reboot"])
+def test_a_leader_that_is_stopped_by_hand_loses_nothing(lab, note, stream, verb):
+    leader, unit = power.wait_for_leader(lab), lab.layout.unit
+    with Client(lab, next(host for host in lab.hosts if host != leader)) as client:
+        history.wait_for_height(lab, history.height(lab, leader) + 2)
+        if verb == "reboot":
+            machine.shutdown(leader)
+            fleet.power_on(lab, [leader])
+        else:
+            sh(leader, f"systemctl restart {unit}")
+        power.wait_for_leader(lab)
+    count = client.count()
+    note(f"{verb} by hand: {count}")
+    # A host that goes down before the election has ended takes the requests with it that its proxy holds.
+    errors = [sent for sent in count.errors if verb != "reboot" or sent.error != "status 502"]
+    assert (errors, count.lost, count.twice) == ([], [], [])
+    state = f"systemctl show --property=ActiveState --value evnode-drain-{unit}"
+    wait_for("the drain service", lambda: None if sh(leader, state) == "active\n" else "not active", timeout=60)
+    assert history.find_blocked_intake(lab) == []
 
 
 def wait_for_pause(lab, leader):
@@ -148,6 +181,7 @@ def wait_for_pause(lab, leader):
     wait_for("the pending limit", describe_lag, timeout=10 * PENDING_LIMIT, interval=1)
 
 
+@pytest.mark.extended
 def test_a_leader_at_its_pending_limit_keeps_its_clients(lab, controller, stream):
     leader = power.wait_for_leader(lab)
     follower, term = next(host for host in lab.hosts if host != leader), raft_access.read_term(lab)
@@ -266,7 +300,7 @@ def test_rollback_and_turning_it_off(lab, controller, run_unnoticed, stream):
     count = client.count()
     assert (count.errors, count.lost) == ([], [])
     stream.stop()
-    outcome = controller.run("off", "--tags", "clients", "-e", "evnode_client_proxy=false")
+    outcome = controller.run("off", "--tags", "clients", "-e", "evnode_client_proxy=false evnode_self_repair=false")
     assert outcome.code == 0, outcome.errors()
     assert not any(map(has_rules, lab.hosts))
     for host in lab.hosts:
@@ -274,6 +308,7 @@ def test_rollback_and_turning_it_off(lab, controller, run_unnoticed, stream):
         assert sh(host, "systemctl list-units --all --no-legend 'evnode-proxy*' 'evnode-intercept*'") == ""
 
 
+@pytest.mark.extended
 def test_uninstall_leaves_only_what_it_lists(lab, controller, first_state):
     (footprint, files), sequencer, layout = first_state, lab.hosts[0], lab.layout
     controller.run_tags("clients")

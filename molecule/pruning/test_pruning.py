@@ -15,12 +15,12 @@ from lab import chain
 from lab.shell import wait_for
 from lab.testkit import history, power
 from lab.testkit.ledger import Ledger
+from lab.testkit.recovery import WITHOUT_SECRETS
 
 pytestmark = pytest.mark.skipif(not os.environ.get("EVNODE_BINARY"), reason="not applicable: the stand-in never prunes")
 
 HOSTS = 3
 NODE_SETTINGS = {"pruning.pruning_mode": "all", "pruning.pruning_keep_recent": 200, "pruning.pruning_interval": "5s"}
-SETTINGS = {"evnode_self_repair": True}  # a frozen member does not prune
 LONGER = ("-e", json.dumps({"evnode_config_overrides": {"pruning.pruning_keep_recent": 2867}}))
 
 
@@ -68,7 +68,7 @@ def test_a_rebuild_needs_a_copy(lab, controller):
 
 def test_backup_and_rollback(lab, controller):
     first = history.height(lab, power.wait_for_leader(lab))
-    controller.run_tags("backup", *LONGER)
+    controller.run_tags("backup", *LONGER, *WITHOUT_SECRETS)
     controller.run_tags("rollback", *LONGER)
     ledger = Ledger(lab)
     ledger.read_stores(lab.hosts, first)

@@ -27,8 +27,7 @@ from lab.testkit.ledger import Ledger
 from lab.testkit.playbook import Controller, Outcome
 
 pytestmark = pytest.mark.extended
-HOSTS, PACKAGES = 3, "haproxy"
-SETTINGS = {"evnode_client_proxy": True, "evnode_self_repair": True}
+HOSTS = 3
 READ_ONLY = "/var/lib/evnode-ha /etc/systemd/system"
 
 
@@ -82,7 +81,7 @@ def halt_and_back_up(controller: Controller, ledger: Ledger) -> tuple[Outcome, O
     lab = controller.lab
     with recording(lab, ledger), Client(lab, lab.hosts[0], 2):
         halted = run(controller, "halt")
-    backup = run(controller, "backup")
+    backup = run(controller, "backup", *recovery.WITHOUT_SECRETS)
     assert f"Wrote the backup of height {max(ledger.published)} " in backup.text, backup.tail()
     assert halt.list_running(lab) == []
     return halted, backup
@@ -155,7 +154,7 @@ def test_a_backup_with_a_member_down_loses_no_transaction(
     assert run(controller, "backup", error="-e evnode_copy_accept_downtime=60").count("changed") == 0
     begin = history.height(lab, first) or 0
     with Client(lab, first, 2) as client:
-        backup = run(controller, "backup", "-e", "evnode_copy_accept_downtime=60")
+        backup = run(controller, "backup", "-e", "evnode_copy_accept_downtime=60", *recovery.WITHOUT_SECRETS)
     count = client.count()
     assert count.lost == []
     assert recovery.download_backup(lab, backup, controller.directory / "degraded.tar") > begin
@@ -172,6 +171,7 @@ def test_the_backup_of_a_halted_chain_restores_the_last_served_block(lab: Settin
     recovery.save_secrets(lab, directory / "secrets")
     settings: dict[str, object] = {
         "evnode_restore_from": recovery.BACKUP,
+        "evnode_restore_sha256": "none",
         "evnode_program": str(shutil.copy(installed_binary(lab), directory / "node-binary")),
         "evnode_restore_secrets": str(directory / "secrets"),
         "evnode_restore_accept_fork": ["full_nodes"],

@@ -19,21 +19,22 @@ from pathlib import Path
 import pytest
 import yaml
 
-from lab import execution, fleet, machine
+from lab import fleet, machine
 from lab.execution.traffic import Sender
 from lab.rpc import Block
 from lab.settings import Host, Settings
 from lab.shell import wait_for
-from lab.testkit import archive, guard, halt, history, leaks, power
+from lab.testkit import archive, guard, halt, history, leaks, partial_faults, power
 from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.recovery import (
+    ENCRYPTED,
     Recovery,
     destroy_members,
     download_backup,
     prepare_recovery,
-    save_secrets,
     upload_backup,
+    use_vault_password,
 )
 from lab.testkit.stream import Stream
 from lab.testkit.tarball import build_tarball, install_tarball
@@ -41,8 +42,6 @@ from lab.testkit.tarball import build_tarball, install_tarball
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
 EXECUTION = os.environ.get("LAB_EXECUTION", "")
 VOLATILE = not EXTENDED  # without a real fsync, the checkpoint copies every file
-PACKAGES = "haproxy"
-OVERRIDES = {"jwt_file": "/etc/ethereum/jwt.hex"} if EXECUTION else {}
 # The full node keeps dialling the old members' port.
 WITHOUT_PEERS = {"evnode_extra_peers": [], "evnode_config_overrides": {"p2p.listen_address": "/ip4/0.0.0.0/tcp/7677"}}
 WITHOUT_EVM = pytest.mark.skipif(bool(EXECUTION), reason="not applicable: it leaves out the execution client's data")
@@ -70,10 +69,7 @@ def run_playbook(controller: Controller, name: str, *arguments: str, error: str 
 
 
 def write_inventory(lab: Settings, members: list[Host]) -> None:
-    inventory = fleet.inventory(lab, members)
-    settings = {"evnode_execution_service": execution.UNIT} if EXECUTION else {"evnode_client_proxy": True}
-    inventory["all"]["vars"] = {**inventory["all"].get("vars", {}), **settings}
-    lab.inventory.write_text(yaml.safe_dump(inventory, sort_keys=False), encoding="utf-8")
+    lab.inventory.write_text(yaml.safe_dump(fleet.inventory(lab, members), sort_keys=False), encoding="utf-8")
 
 
 @pytest.fixture(scope="module")
@@ -82,21 +78,22 @@ def first_blocks(lab: Settings, controller: Controller, directory: Path) -> list
     members = [*lab.hosts[:2], lab.hosts[4]]
     write_inventory(lab, members)
     archive.pack(members[0], directory / "unit.tar", "-C", "/", f"etc/systemd/system/{lab.layout.unit}.service")
-    outcome = run_playbook(controller, "migrate", "--skip-tags", "preflight,plan,verify")
-    assert "data is now a symlink, so a backup of it contains no blocks" in outcome.text
+    run_playbook(controller, "migrate", "--skip-tags", "preflight,plan,verify")
     leader = power.wait_for_leader(lab, members)
     return history.blocks(lab, leader, 1, history.height(lab, leader) or 1)
 
 
 @pytest.fixture(scope="module")
-def cluster(lab: Settings, controller: Controller, first_blocks: list[Block]) -> Settings:
-    """The second cluster, of node-1 to node-3. The member that it removes is the leader."""
-    removed = lab.hosts[4]
-    if power.wait_for_leader(lab, [*lab.hosts[:2], removed]) != removed:
-        run_playbook(controller, "lead", "-e", f"evnode_leader={removed.name}")
+def cluster(request: pytest.FixtureRequest, lab: Settings, controller: Controller) -> Settings:
+    """The cluster of node-1 to node-3. In an extended run, it replaces the first one, whose leader it removes."""
+    if EXTENDED:
+        request.getfixturevalue("first_blocks")
+        removed = lab.hosts[4]
+        if power.wait_for_leader(lab, [*lab.hosts[:2], removed]) != removed:
+            run_playbook(controller, "lead", "-e", f"evnode_leader={removed.name}")
     write_inventory(lab, controller.lab.hosts)
     with Stream(lab):
-        run_playbook(controller, "migrate")
+        run_playbook(controller, "migrate", *(() if EXTENDED else ("--skip-tags", "preflight,plan,verify")))
     return controller.lab
 
 
@@ -138,6 +135,7 @@ def test_tarball_contains_only_the_collection(tarball: Path) -> None:
     }
 
 
+@pytest.mark.extended
 def test_a_member_is_swapped_for_another_host(lab: Settings, first_blocks: list[Block], cluster: Settings) -> None:
     added, removed = lab.hosts[2], lab.hosts[4]
     assert find_problems(cluster) == []
@@ -146,6 +144,11 @@ def test_a_member_is_swapped_for_another_host(lab: Settings, first_blocks: list[
     assert history.mode(lab, removed) != "raft"
     assert "evnode_raft" not in shell(removed, "nft list tables")
     assert history.find_double_signing(lab) == []
+    keys = f"find {lab.layout.home} -name 'signer.json*'; ls {lab.layout.passphrase_file}"
+    assert len(shell(added, keys).split()) == 2 and shell(removed, f"{keys} || true") == ""
+    shell(removed, f"systemctl restart {lab.layout.unit}")
+    tip = history.height(lab, added)
+    wait_for("a full node", lambda: None if (history.height(lab, removed) or 0) >= tip else "behind", timeout=120)
     machine.power_cut(removed)
 
 
@@ -165,10 +168,12 @@ def test_the_old_configuration_can_neither_delete_nor_open_the_store(cluster: Se
         old = ["--home", layout.home, "--evnode.db_path=data"]
         cleaned = machine.execute(host, [layout.binary, "unsafe-clean", "--home", "/root/old"], check=False)
         assert cleaned.returncode == 0, "the command has to work on another home for this test to mean anything"
-        shell(host, f"mkdir -p /root/old/config; ln -s {layout.home}/data /root/old/data")
-        cleaned = machine.execute(host, [layout.binary, "unsafe-clean", "--home", "/root/old"], check=False)
-        assert cleaned.returncode != 0 and "not a directory" in cleaned.stderr
-        assert shell(host, f"find {layout.home}/data.store -name MANIFEST")
+        shell(host, f"mkdir -p /run/old/config; ln -s {layout.home}/data /run/old/data")
+        for user in ("root", layout.user):
+            clean = ["runuser", "-u", user, "--", layout.binary, "unsafe-clean", "--home", "/run/old"]
+            cleaned = machine.execute(host, clean, check=False)
+            assert cleaned.returncode != 0 and "operation not permitted" in cleaned.stderr, cleaned.stderr
+        assert shell(host, f"find {layout.home}/data/cluster -name MANIFEST")
         if not EXECUTION:
             start = [layout.binary, "start", *old, f"--evnode.signer.passphrase_file={layout.passphrase_file}"]
             started = machine.execute(host, ["timeout", "20", *start], check=False)
@@ -204,7 +209,8 @@ def test_runs_that_need_the_member_are_refused(cluster: Settings, controller: Co
     other = next(host for host in reversed(cluster.hosts) if host != in_maintenance)
     errors = {"maintenance": "would leave no quorum", "rollback": f"-e evnode_maintenance={in_maintenance.name}"}
     for name, error in errors.items():
-        refused = run_playbook(controller, name, "-e", f"evnode_maintenance={other.name}", error=error)
+        options = ["-e", f"evnode_maintenance={other.name}"] if name == "maintenance" else []
+        refused = run_playbook(controller, name, *options, error=error)
         assert refused.count("changed") == 0
 
 
@@ -309,6 +315,20 @@ def test_a_member_is_rebuilt_and_keeps_its_old_data(cluster: Settings, controlle
     assert find_problems(cluster) == []
 
 
+@pytest.mark.extended
+@WITHOUT_EVM
+def test_a_rebuild_tests_the_copy_port_before_it_stops_the_member(cluster: Settings, controller: Controller) -> None:
+    member = power.wait_for_following_joiner(cluster)
+    source = next(host for host in cluster.hosts if host not in (member, power.wait_for_leader(cluster)))
+    arguments = ("-e", f"evnode_rebuild={member.name} evnode_seed_from={source.name} evnode_copy_accept_downtime=60")
+    pids = machine.pids(member, f"{cluster.layout.unit}.service")
+    with partial_faults.close_port(source, 5100, [member]):
+        run_playbook(controller, "rebuild", *arguments, error=f"cannot connect to TCP port 5100 on {source.name}")
+    assert machine.pids(member, f"{cluster.layout.unit}.service") == pids
+    run_playbook(controller, "rebuild", *arguments)
+    assert find_problems(cluster) == []
+
+
 @WITHOUT_EVM
 def test_the_sequencer_host_is_replaced_in_the_same_cluster(
     cluster: Settings, controller: Controller, stream: Stream
@@ -334,14 +354,20 @@ def test_an_interrupted_backup_is_finished_by_the_same_command(cluster: Settings
         leader = power.wait_for_leader(cluster)
     history.wait_for_height(cluster, (history.height(cluster, leader) or 0) + 10)
     outcome = controller.run("backup", *arguments)
-    assert outcome.code == 0, outcome.errors()
+    assert outcome.code and "The backup was written, but without the signing key" in outcome.text, outcome.errors()
     assert len(shell(follower, "ls -A /var/backups/evnode").split()) == 1
 
 
 @pytest.fixture(scope="module")
 def recovery(lab: Settings, cluster: Settings, controller: Controller, directory: Path) -> Recovery:
-    save_secrets(cluster, directory / "secrets")
-    return prepare_recovery(controller, lab.hosts[3], directory / "secrets", evnode_overrides=OVERRIDES)
+    """The backup has the binary and the secrets."""
+    use_vault_password(controller)
+    return prepare_recovery(controller, lab.hosts[3], None, evnode_program="")
+
+
+@pytest.mark.extended
+def test_check_mode_predicts_a_backup_without_the_signing_key(recovery: Recovery, controller: Controller) -> None:
+    run_playbook(controller, "backup", "--check", error="A real run writes the backup, but without the signing key")
 
 
 def test_a_backup_is_written_while_the_chain_continues(
@@ -350,8 +376,8 @@ def test_a_backup_is_written_while_the_chain_continues(
     lab, leader = recovery.lab, power.wait_for_leader(recovery.lab)
     begin = history.height(lab, leader) or 0
     with Sender(leader) if EXECUTION else Client(lab, leader, 5):
-        outcome = run_playbook(controller, "backup")
-    assert "does NOT contain the signing key" in outcome.text
+        outcome = run_playbook(controller, "backup", *ENCRYPTED)
+    assert "A restore needs nothing else." in outcome.text
     if EXTENDED:  # CI's machine may stall the only running follower for longer than the leader's lease
         assert power.wait_for_leader(lab) == leader
     note(f"backup: {outcome.seconds:.0f} s, longest block interval {history.max_block_gap_s(lab, leader, begin):.2f} s")
@@ -387,7 +413,7 @@ def test_bad_input_is_refused_before_anything_changes(recovery: Recovery, blank:
 
     shell(blank, f"mkdir -p {layout.user_home}; mount -t tmpfs -o size=64m,mode=755 small {layout.user_home}")
     refused(f"add home: {layout.home} to evnode_overrides")
-    refused("of free disk space", evnode_overrides={**OVERRIDES, "home": layout.home})
+    refused("of free disk space", evnode_overrides={"home": layout.home})
     shell(blank, f"umount {layout.user_home}; rmdir {layout.user_home}")
     checked = recovery.run("check", "--check")
     assert checked.code == 0, checked.errors()
@@ -399,7 +425,7 @@ def test_bad_input_is_refused_before_anything_changes(recovery: Recovery, blank:
 def test_an_interrupted_restore_starts_no_sequencer(recovery: Recovery, blank: Host) -> None:
     arguments, layout = recovery.arguments(**WITHOUT_PEERS), recovery.lab.layout
     for task, path, cut_power in (
-        ("Install the service account, the binary and the chain data", layout.binary, True),
+        ("Install the accounts, the binaries and the chain data", layout.binary, True),
         ("Install the keys and the unit, and start a full node", f"{layout.home}/config/signer.json", False),
         ("Catch up with the DA layer and the full nodes", f"/etc/evnode-ha/{layout.unit}/current", True),
     ):
@@ -438,18 +464,21 @@ def test_the_home_of_a_member_is_restored(recovery: Recovery, directory: Path, n
     lab, layout, first = recovery.lab, recovery.lab.layout, recovery.lab.hosts[0]
     follower = power.wait_for_following_joiner(lab)
     shell(follower, f"systemctl stop {layout.unit}")
-    archive.pack(follower, directory / "home.tar", "-C", "/", layout.home.lstrip("/"))
+    saved = (f"{layout.home}/config", f"{layout.home}/data", layout.passphrase_file)
+    archive.pack(follower, directory / "home.tar", "-C", "/", *(path.lstrip("/") for path in saved))
     history.wait_for_height(lab, recovery.height() + 5, [recovery.witness])
     destroy_members(lab)
     shell(first, f"useradd --system --user-group --create-home {layout.user}")
+    shell(first, f"install -d -o {layout.user} -g {layout.group} -m 750 {layout.home}")
     archive.unpack(first, directory / "home.tar", "/")
-    settings = {"evnode_restore_from": layout.home, "evnode_restore_secrets": "", "evnode_restore_sha256": ""}
+    binary = directory / "node-binary"
+    settings = {"evnode_restore_from": layout.home, "evnode_program": str(binary), "evnode_restore_sha256": ""}
     overrides = {"user": layout.user, "binary": layout.binary, "passphrase_file": layout.passphrase_file}
     checked = recovery.run("without-unit", "--check", **settings, evnode_overrides=overrides)
     assert checked.code == 0, checked.errors()
 
     archive.unpack(first, directory / "unit.tar", "/")
-    machine.install_binary(first, Path(str(recovery.settings["evnode_program"])), layout.binary)
+    machine.install_binary(first, binary, layout.binary)
     shell(first, f"systemctl daemon-reload; systemctl enable --now {layout.unit}")
     preflight = recovery.controller.run("preflight", "--tags", "preflight")
     assert preflight.code != 0 and "restored-home" in preflight.text and "unit-inactive" not in preflight.text

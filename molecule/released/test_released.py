@@ -21,21 +21,20 @@ import yaml
 from lab import chain, fleet, machine
 from lab.bench import export_tree
 from lab.image import Spec
+from lab.releases import RELEASES
 from lab.retries import count_attempts
 from lab.settings import CHECKOUT, Host, Settings
-from lab.testkit import archive, halt, history, power, raft_access, recovery
+from lab.testkit import archive, halt, history, power, raft_access, recovery, released, released_files
 from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller, Outcome
 from lab.testkit.stream import Stream
 
 HOSTS = 3
-PACKAGES = "haproxy"
 # Releases before data format 5 cannot migrate a host with systemd 255 or later.
 OLDER_IMAGE = Spec("12")
-RELEASES = {path.stem: path for path in sorted((CHECKOUT / "tests" / "unit" / "released").glob("*.json"))}
 EXTENDED = bool(os.environ.get("LAB_EXTENDED"))
-OLDEST, NEWEST = "cc0d223", "dbba0b4"
-WITH_HALT = ("e5f46b8", "e0aeada", NEWEST)
+OLDEST, NEWEST = "cc0d223", "c77c4af"
+WITH_HALT = ("e5f46b8", "e0aeada", "dbba0b4", NEWEST)
 WITH_PROXY = ("2d1b2e4", *WITH_HALT)
 # The commits that can write a backup.
 WITH_BACKUP = ("06dca0a", *WITH_PROXY)
@@ -80,13 +79,12 @@ def units(lab: Settings) -> dict[str, str]:
 )
 def cluster(request: pytest.FixtureRequest, lab: Settings, directory: Path) -> Cluster:
     release = request.param
-    is_thorough = EXTENDED and release in WITH_BACKUP
     cluster = prepare_chain(release, lab, directory / release, is_new_lab=release == NEWEST)
-    if is_thorough:
+    if EXTENDED and release == NEWEST:
         check_approval(cluster)
     migrate(cluster)
-    if is_thorough:
-        save_backup(lab, cluster.old)
+    if release in WITH_BACKUP and (EXTENDED or release == NEWEST):
+        save_backup(lab, cluster)
     return cluster
 
 
@@ -94,10 +92,12 @@ def prepare_chain(release: str, lab: Settings, directory: Path, *, is_new_lab: b
     if not is_new_lab:
         fleet.down(lab)
         chain.up(lab if release in WITH_PROXY else dataclasses.replace(lab, image=OLDER_IMAGE))
-    defaults = json.loads(RELEASES[release].read_text(encoding="utf-8"))["settings"]
-    settings = {name: value for name, value in defaults.items() if "{{" not in str(value)}
     # As in the example inventory of that commit.
-    settings |= {name: True for name in ("evnode_client_proxy", "evnode_self_repair") if name in settings}
+    features = {"evnode_client_proxy": WITH_PROXY, "evnode_self_repair": WITH_HALT}
+    settings: dict[str, object] = {name: True for name, releases in features.items() if release in releases}
+    if release == NEWEST:
+        defaults = json.loads((CHECKOUT / f"tests/unit/released/{NEWEST}.json").read_text(encoding="utf-8"))["settings"]
+        settings = {name: value for name, value in defaults.items() if "{{" not in str(value)} | settings
     before = units(lab)
     source = export_tree(release)
     old = Controller(lab, directory / "released", settings=settings, cwd=source, collections=source / "collections")
@@ -121,12 +121,21 @@ def migrate(cluster: Cluster) -> None:
         if outcome.code == 0:
             break
     assert outcome.code == 0, outcome.errors()
+    check_saved_files(cluster, "running")
 
 
-def save_backup(lab: Settings, old: Controller) -> None:
+def check_saved_files(cluster: Cluster, part: str) -> None:
+    """The unit tests convert the files that the release really writes."""
+    files = released_files.read_host(machine.root(cluster.old.lab.hosts[0]))
+    assert released_files.list_missing(cluster.release, part, files) == []
+
+
+def save_backup(lab: Settings, cluster: Cluster) -> None:
+    old, tar = cluster.old, cluster.old.directory / "backup.tar"
     power.wait_for_leader(lab)
-    recovery.download_backup(lab, old.run_tags("backup"), old.directory / "backup.tar")
+    recovery.download_backup(lab, old.run_tags("backup"), tar)
     recovery.save_secrets(lab, old.directory / "secrets")
+    assert released_files.list_missing(cluster.release, "backup", released_files.read_backup(tar)) == []
 
 
 def problems(lab: Settings) -> list[str]:
@@ -141,6 +150,7 @@ def test_status_shows_every_member(lab: Settings, cluster: Cluster) -> None:
     status = cluster.today.run_status()
     assert (status.outcome.code, status.outcome.count("changed")) == (0, 0), status.outcome.tail()
     assert status.responding() == [host.name for host in lab.hosts]
+    assert [released.read_format(lab, host) for host in lab.hosts] == [None] * HOSTS
 
 
 def flatten(document: Mapping[str, Any], prefix: str = "") -> dict[str, str]:
@@ -192,13 +202,15 @@ def repair(lab: Settings, cluster: Cluster, _directory: Path) -> Outcome:
     assert all(REGENERATED.fullmatch(key) for keys in changed.values() for key in keys), changed
     restarted = [name for name, now in node_pids(lab).items() if now != pids[name]]
     assert all(changed[name] for name in restarted), (restarted, changed)
-    assert cluster.release not in WITH_BACKUP or restarted == []
-    assert restarted or raft_access.read_term(lab) == term, "the upgrade caused an election"
+    assert cluster.release not in WITH_BACKUP or raft_access.read_term(lab) == term, "the upgrade caused an election"
+    assert released.list_upgraded(lab) == [host.name for host in lab.hosts]
     assert "can reach the members' Raft port" not in outcome.text, outcome.tail()
-    warns = "/data is a symlink on every member, so a backup of it contains no blocks" in outcome.text
-    assert warns == (cluster.release not in WITH_BACKUP)
     for host in lab.hosts:
-        assert archive.missing_from_home(lab, host) == []
+        # The leader may still run with data.store. A job that saves that path must not succeed without blocks.
+        is_moved = host.name in restarted or not settings[host.name].get("db_path", "").endswith(".store")
+        assert archive.missing_from_home(lab, host) == ([] if is_moved else ["the block store"])
+        assert is_moved or f"{host.name} has no block store at the original path" in outcome.text, outcome.tail()
+        assert is_moved is not os.path.lexists(f"{machine.root(host)}{lab.layout.home}/data.store")
     return outcome
 
 
@@ -208,6 +220,7 @@ def restart(lab: Settings, cluster: Cluster, directory: Path) -> Outcome:
     binary.write_bytes(chain.binary(lab).read_bytes() + b"newer")
     outcome = cluster.today.run("restart", "--tags", "restart", "-e", f"evnode_program={binary}")
     for host in lab.hosts if outcome.code == 0 else ():
+        assert archive.missing_from_home(lab, host) == []
         assert "//evnode-poll@" in effective_settings(lab, host)["da.address"], host.name
         assert "--evnode.da.start_height=" in machine.execute(host, ["ps", "-eww", "-o", "args="]).stdout, host.name
     return outcome
@@ -236,8 +249,7 @@ def test_a_run_without_the_group_vars_removes_nothing(lab: Settings, cluster: Cl
         pytest.skip("not applicable: one release with the proxy and self-repair is enough")
     outcome = cluster.today.run("no-group-vars", "--skip-tags", "preflight,verify", inventory=lab.inventory)
     assert (outcome.code, outcome.count("changed")) == (0, 0), outcome.tail()
-    for kept in ("evnode_client_proxy: true #", "evnode_self_repair: true #", "evnode_watch_port: 9310 #"):
-        assert kept in outcome.text, outcome.tail()
+    assert "Health: healthy" in outcome.text, outcome.tail()
 
 
 def test_the_proxy_of_a_follower_still_reaches_the_leader(lab: Settings, cluster: Cluster) -> None:
@@ -267,7 +279,7 @@ def test_the_rules_for_local_accounts_survive_a_reboot_and_a_failover(lab: Setti
         fleet.power_on(lab, [host])
         assert problems(lab) == []
         assert raft_access.find_problems(lab) == []
-    again = cluster.today.run("after-the-reboots")
+    again = cluster.today.run("after-the-reboots", "-e", "evnode_client_proxy=false", "-e", "evnode_self_repair=false")
     assert (again.code, again.count("changed")) == (0, 0), again.tail()
 
 
@@ -283,7 +295,7 @@ def test_every_member_has_the_original_configuration(lab: Settings, cluster: Clu
 def test_a_backup_contains_the_block_store(lab: Settings, cluster: Cluster) -> None:
     if cluster.release != OLDEST:
         pytest.skip("not applicable: one release that had no backups is enough")
-    outcome = cluster.today.run("backup", "--tags", "backup")
+    outcome = cluster.today.run("backup", "--tags", "backup", *recovery.WITHOUT_SECRETS)
     assert outcome.code == 0, outcome.errors()
     name, path = re.findall(r"to (node-\d):(/\S+\d)\.", outcome.text)[0]
     script = f"cd {path}; test -s manifest.json; find store -type f -size +0"
@@ -300,6 +312,7 @@ def test_a_rollback_keeps_every_block(lab: Settings, cluster: Cluster) -> None:
     assert history.single_problems(lab, produced, cluster=True) == []
 
 
+@pytest.mark.extended
 def test_remove_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
     if cluster.release not in (OLDEST, NEWEST):
         pytest.skip("not applicable: the oldest and the newest release are enough")
@@ -312,7 +325,6 @@ def test_remove_leaves_nothing(lab: Settings, cluster: Cluster) -> None:
     assert units(lab) == cluster.units
 
 
-@pytest.mark.extended
 def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) -> None:
     if cluster.release not in WITH_BACKUP:
         pytest.skip("not applicable: this release has no backups")
@@ -323,6 +335,7 @@ def test_a_backup_of_the_release_is_restored(lab: Settings, cluster: Cluster) ->
     saved = json.loads(machine.execute(host, ["cat", f"{recovery.BACKUP}/manifest.json"]).stdout)["height"]
     settings = {
         "evnode_restore_from": recovery.BACKUP,
+        "evnode_restore_sha256": "none",
         "evnode_restore_secrets": str(cluster.old.directory / "secrets"),
         "evnode_program": str(chain.binary(lab)),
         "evnode_restore_old_hosts_destroyed": True,
@@ -346,6 +359,7 @@ def test_a_chain_that_the_release_has_halted_is_resumed(lab: Settings, directory
     produced = history.blocks(lab, lab.hosts[0], 1, history.height(lab, lab.hosts[0]) or 0)
     outcome = cluster.old.run("halt", "--tags", "halt", *halt.confirmation(lab))
     assert outcome.code == 0, outcome.errors()
+    check_saved_files(cluster, "halted")
     refused = cluster.today.run("no-tags")
     assert refused.code != 0 and "The chain is halted" in refused.text, refused.tail()
     assert halt.list_running(lab) == []
@@ -387,3 +401,51 @@ def test_the_original_is_derived_from_a_member_if_the_first_sequencer_is_lost(la
     assert [host.name for host in lab.hosts if history.mode(lab, host) == "raft"] == []
     assert history.blocks(lab, source, 1, len(produced)) == produced
     assert history.find_double_signing(lab) == []
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("release", [UNRECORDED, NEWEST])
+def test_a_member_that_was_down_is_upgraded_when_it_returns(lab: Settings, directory: Path, release: str) -> None:
+    cluster = prepare_chain(release, lab, directory / f"down-{release}", is_new_lab=False)
+    migrate(cluster)
+    first, second, down = lab.hosts
+    machine.power_cut(down)
+    power.wait_for_leader(lab, [first, second])
+    cluster.today.run("check", "--tags", "repair", "--check")
+    assert [released.read_format(lab, host) for host in (first, second)] == [None, None]
+    cluster.today.run("repair", "--tags", "repair")
+    assert released.list_upgraded(lab) == [first.name, second.name]
+    fleet.power_on(lab, [down])
+    assert problems(lab) == []
+    # Any run upgrades it, not only a repair.
+    cluster.today.run_tags("lead", "-e", f"evnode_successor={down.name}")
+    assert released.list_upgraded(lab) == [host.name for host in lab.hosts]
+    assert problems(lab) == [] and history.find_double_signing(lab) == []
+
+    machine.execute(second, ["sh", "-c", f"echo 99 >/var/lib/evnode-ha/{lab.layout.unit}/format"])
+    for tag in ("repair", "rollback", "status"):
+        refused = cluster.today.run(f"newer-{tag}", "--tags", tag)
+        assert "has written data format 99" in refused.text and refused.count("changed") == 0, refused.tail()
+        assert refused.code != 0 or tag == "status"
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("release", [UNRECORDED, NEWEST])
+def test_a_rollback_needs_neither_an_upgrade_nor_all_members(lab: Settings, directory: Path, release: str) -> None:
+    cluster = prepare_chain(release, lab, directory / f"rollback-{release}", is_new_lab=False)
+    migrate(cluster)
+    first, second, down = lab.hosts
+    machine.power_cut(down)
+    power.wait_for_leader(lab, [first, second])
+    state = f"/var/lib/evnode-ha/{lab.layout.unit}"
+    unneeded = "handover-receipt applied-config application binaries client-peers halt maintenance adoption/record"
+    damage = f"mkdir -p adoption; for name in {unneeded}; do echo '{{' >$name.json; done"
+    for host in (first, second):
+        machine.execute(host, ["sh", "-ec", f"cd {state}; {damage}"])
+    produced = history.blocks(lab, first, 1, history.height(lab, first) or 1)
+    cluster.today.run_tags("rollback", "-e", f"evnode_rollback_lost={down.name}")
+    history.wait_for_height(
+        lab, (history.height(lab, first) or len(produced)) + history.PROGRESS_BLOCKS, [first, second]
+    )
+    assert [history.mode(lab, host) == "raft" for host in (first, second)] == [False, False]
+    assert history.blocks(lab, first, 1, len(produced)) == produced

@@ -26,8 +26,6 @@ pytestmark = [
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy"
-SETTINGS = {"evnode_client_proxy": True, "evnode_self_repair": True, "evnode_execution_service": execution.UNIT}
 
 
 @pytest.fixture(scope="module")

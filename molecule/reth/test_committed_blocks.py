@@ -18,7 +18,6 @@ pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: R
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
-SETTINGS = {"evnode_execution_service": execution.UNIT}
 
 
 def test_a_forced_rollback_reports_the_range_and_saves_its_transactions(lab, controller):

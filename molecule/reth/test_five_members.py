@@ -12,20 +12,16 @@ from __future__ import annotations
 import time
 
 import pytest
-import yaml
 
 from lab import execution, fleet, machine
 from lab.testkit import evm, history, power
 from lab.testkit.ledger import Ledger
-from lab.testkit.playbook import EXAMPLE_SETTINGS
 from lab.testkit.wallet import FILTER, Wallet, list_unexplained_losses
 
 pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: RETH_BINARY is not set")
 
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy"
 DISK = "loop"
-SETTINGS = {**yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8")), "evnode_execution_service": execution.UNIT}
 NODE_SETTINGS = {"node.block_time": "2s"}  # five clients share one machine
 RATE = 1
 GOSSIP_S = 0.5

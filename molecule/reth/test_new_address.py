@@ -14,8 +14,6 @@ pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: R
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy"
-SETTINGS = {"evnode_client_proxy": True, "evnode_self_repair": True, "evnode_execution_service": execution.UNIT}
 
 
 def test_the_printed_command_restores_the_fault_tolerance(lab, controller):

@@ -25,12 +25,11 @@ from lab.testkit.wallet import FILTER, Wallet
 pytestmark = pytest.mark.skipif(not execution.IS_RETH, reason="not applicable: RETH_BINARY is not set")
 
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy bindfs"
+PACKAGES = "bindfs"
 DISK = "loop"
 RATE = 3
 SELF_REPAIR_TIMEOUT_S = 900
 SHARE = "/mnt/share"
-LOCAL_FILTERS = ("-e", '{"evnode_proxy_local_filters": true}')
 UNPROTECTED_S = 1.0
 """After a failure, the proxy holds filter polls within this time."""
 
@@ -45,8 +44,7 @@ def cluster(lab):
 
 @pytest.fixture(scope="module")
 def controller(cluster, directory):
-    settings = {"evnode_client_proxy": True, "evnode_self_repair": True, "evnode_execution_service": execution.UNIT}
-    return Controller(cluster, directory, settings=settings)
+    return Controller(cluster, directory)
 
 
 @pytest.fixture
@@ -77,10 +75,11 @@ def mount_share(host):
     machine.execute(host, ["sh", "-ec", f"{script} </dev/null >/dev/null"])
 
 
-def lead_with_local_filters(cluster, controller):
+def lead_on_first_host(cluster, controller):
     """Make node-1 the leader of a cluster. A rollback returns to it."""
     host = cluster.hosts[0]
-    controller.run_tags("clients" if history.mode(cluster, host) == "raft" else "all", *LOCAL_FILTERS)
+    if history.mode(cluster, host) != "raft":
+        controller.run_tags("all")
     if power.wait_for_leader(cluster) != host:
         controller.run_tags("lead", "-e", f"evnode_leader={host.name}")
     return host
@@ -103,7 +102,7 @@ def test_migration(controller, traffic):
 
 
 def test_the_printed_command_repairs_the_operators_client(cluster, controller, traffic, note):
-    """The inventory names that client, so the service that would start a self-repair is stopped."""
+    """The service that would start a self-repair is stopped."""
     monitor = f"evnode-da-{cluster.layout.unit}.service"
     machine.execute(cluster.hosts[0], ["systemctl", "stop", monitor])
     host, height = abandon_block_on(cluster, controller, cluster.hosts[:1])
@@ -116,7 +115,7 @@ def test_the_printed_command_repairs_the_operators_client(cluster, controller, t
     machine.execute(host, ["systemctl", "start", monitor])
 
 
-@pytest.mark.parametrize("members", [slice(1, None), slice(0, 1)], ids=["managed", "named"])
+@pytest.mark.parametrize("members", [slice(1, None), slice(0, 1)], ids=["managed", "operators"])
 def test_a_client_repairs_itself(cluster, controller, traffic, note, members):
     host, _height = abandon_block_on(cluster, controller, cluster.hosts[members])
     began_at = time.monotonic()
@@ -161,7 +160,7 @@ def test_power_loss_of_all_members(cluster, note, extra_s):
 
 def test_backup_and_rollback(cluster, controller, directory, traffic):
     fleet.run_on_each(cluster.hosts, mount_share)
-    backup = controller.run_tags("backup", "-e", f"evnode_backup_dir={SHARE}/backups")
+    backup = controller.run_tags("backup", "-e", f"evnode_backup_dir={SHARE}/backups", *recovery.WITHOUT_SECRETS)
     recovery.download_backup(cluster, backup, directory / "backup.tar")
     controller.run_tags("rollback")
 
@@ -234,7 +233,7 @@ def test_a_rollback_unwinds_an_abandoned_block(cluster, controller, note, index)
 
 def test_a_log_filter_gets_the_block_that_replaces_a_failed_leaders_empty_one(cluster, controller):
     """reth's filter remembers only a height, and reth replaces an empty block without a restart."""
-    leader, others = lead_with_local_filters(cluster, controller), cluster.hosts[1:]
+    leader, others = lead_on_first_host(cluster, controller), cluster.hosts[1:]
     log_filter, transaction = call_as_client(leader, "eth_newFilter", {}), abandoned_block.sign_log(leader)
     with ThreadPoolExecutor() as pool:
         with abandoned_block.drop_blocks(cluster, leader):
@@ -254,7 +253,7 @@ def test_a_log_filter_gets_the_block_that_replaces_a_failed_leaders_empty_one(cl
 @pytest.mark.parametrize("stage", ["lead", "rollback"])
 def test_a_log_filter_misses_nothing_when_a_run_abandons_an_empty_block(cluster, controller, note, stage):
     """The filter is polled faster than the watch service can notice that block."""
-    host = lead_with_local_filters(cluster, controller)
+    host = lead_on_first_host(cluster, controller)
     arguments = ("-e", f"evnode_leader={cluster.hosts[1].name}") if stage == "lead" else ()
     with Wallet(cluster, host, rate=5, poll_s=0.05) as wallet:
         first = wallet.wait_for_delivery()

@@ -23,7 +23,13 @@ from lab.testkit.clients import Client
 from lab.testkit.playbook import Controller
 
 HOSTS = 3
-SETTINGS = {"evnode_watch_port": 9310, "evnode_intake_ports": [9090]}
+# The clients use a load balancer of their own.
+SETTINGS = {
+    "evnode_client_proxy": False,
+    "evnode_self_repair": False,
+    "evnode_watch_port": 9310,
+    "evnode_intake_ports": [9090],
+}
 FLAPPING_ALERTS = ["EvnodeLeaderChanges"]
 # Long enough for a second sequencer to produce blocks, if the drift had let one start.
 OBSERVATION_S = 6.0

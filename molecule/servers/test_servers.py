@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 
 import pytest
@@ -16,10 +17,9 @@ from lab.testkit.playbook import Controller
 
 HOSTS = 3
 DEBIAN = "13"
-PACKAGES = "ufw firewalld sudo-rs rust-coreutils needrestart haproxy python3-apt"
+PACKAGES = "ufw firewalld sudo-rs rust-coreutils needrestart python3-apt"
 SETTINGS = {"evnode_seed": "copy"}
-COPY_PORT = 5010
-WITH_COPY_PORT = ("-e", f"evnode_copy_port={COPY_PORT}")
+COPY_PORT, CLIENT_PORT = 5100, 9090
 
 ALL_HOSTS = """
 for path in /tmp /var/tmp /dev/shm; do mount -t tmpfs -o noexec,nosuid,nodev,mode=1777 tmpfs $path; done
@@ -28,21 +28,25 @@ systemctl enable --now ssh.socket
 for tool in cat date dd env id readlink sleep sync timeout; do ln -s /usr/bin/coreutils /usr/local/bin/$tool; done
 timeout --version | grep -v GNU
 """
-# HAProxy is not installed, and only a local source has it. A second source is gone, and dpkg is locked for 100 s.
-BROKEN_APT = """
-mkdir -p /srv/package/DEBIAN /srv/package/usr/sbin /srv/source && cp /usr/sbin/haproxy /srv/package/usr/sbin/
-dpkg --purge haproxy
-printf 'Package: haproxy\\nVersion: 3\\nArchitecture: all\\nMaintainer: lab\\nDescription: HAProxy\\n' \\
-    | tee /srv/package/DEBIAN/control >/srv/source/Packages
-cd /srv/source && dpkg-deb -Znone --build /srv/package haproxy.deb
-echo "Filename: ./haproxy.deb" >>Packages && stat -c 'Size: %s' haproxy.deb >>Packages
-printf 'SHA256: %.64s\\n' "$(sha256sum haproxy.deb)" >>Packages
+# Only a local source has the packages that the host lacks. A second source is gone.
+LOCAL_APT = """
+mkdir -p /srv/source && cd /srv/source
+for file in haproxy:/usr/sbin/haproxy nftables:/usr/sbin/nft iputils-ping:/usr/bin/ping; do
+    name=${file%:*} && mkdir -p /srv/$name/DEBIAN && cp --parents ${file#*:} /srv/$name
+    dpkg --purge --force-depends $name
+    printf 'Package: %s\\nVersion: 9:9\\nArchitecture: all\\nMaintainer: lab\\nDescription: lab\\n' $name \\
+        | tee /srv/$name/DEBIAN/control >>Packages
+    dpkg-deb -Znone --build /srv/$name $name.deb
+    echo "Filename: ./$name.deb" >>Packages && stat -c 'Size: %s' $name.deb >>Packages
+    printf 'SHA256: %.64s\\n\\n' "$(sha256sum $name.deb)" >>Packages
+done
 rm -f /etc/apt/sources.list.d/*
 printf 'deb [trusted=yes] file:/srv/%s ./\\n' source gone >/etc/apt/sources.list
+"""
+LOCK_DPKG = """
 systemd-run python3 -c 'import fcntl, time
 fcntl.lockf(lock := open("/var/lib/dpkg/lock-frontend", "w"), fcntl.LOCK_EX); time.sleep(100)'
 """
-WITH_PROXY = ("-e", "evnode_client_proxy=true")
 EACH_HOST = {
     "node-1": """
         ufw allow 22/tcp && ufw --force enable
@@ -53,8 +57,8 @@ EACH_HOST = {
     "node-3": """
         ln -sf /usr/lib/cargo/bin/sudo /usr/bin/sudo
         sudo --version 2>&1 | grep sudo-rs
-        mv /usr/sbin/nft /root/nft
-    """,
+    """
+    + LOCAL_APT,
 }
 
 
@@ -64,58 +68,73 @@ def _hardened_hosts(lab: Settings) -> None:
         machine.execute(host, ["sh", "-ec", ALL_HOSTS + EACH_HOST[host.name]], timeout=180)
 
 
-def test_preflight_names_the_closed_ports_and_the_missing_package(lab: Settings, controller: Controller) -> None:
-    assert controller.run("closed-ports").code != 0
-    remedies = {(verdict["id"], verdict["member"]): verdict["remedy"] for verdict in controller.report()["verdicts"]}
-    raft, p2p = lab.layout.ports["raft"], lab.layout.ports["p2p"]
-    for pair in ("node-2, node-3 -> node-1", "node-1, node-3 -> node-2"):
-        assert f"open TCP ports {raft}, {raft + 1}, {p2p} from" in remedies["port-filtered", pair]
-    assert "set evnode_copy_port" in remedies["copy-port-filtered", "node-2, node-3 -> node-1"]
-    assert "apt install nftables" in remedies["tool-missing", "node-3"]
+def read_firewall_commands(text: str) -> dict[str, list[str]]:
+    """The commands that a run has printed, by host."""
+    blocks = re.findall(r"run as root on (.+):\n((?: *(?:ufw|firewall-cmd) .*\n)+)", text)
+    return {name: block.splitlines() for names, block in blocks for name in names.split(", ")}
+
+
+def test_preflight_prints_the_commands_that_open_the_closed_ports(lab: Settings, controller: Controller) -> None:
+    refused = controller.run_script(
+        "closed-ports", f"ansible-playbook {controller.cwd / controller.playbook} -i {controller.inventory}"
+    )
+    assert refused.code != 0
+    errors = [verdict for verdict in controller.report()["verdicts"] if verdict["severity"] == "block"]
+    assert {verdict["id"] for verdict in errors} == {"port-filtered", "client-port-filtered"}
+    raft = lab.layout.ports["raft"]
+    closed = " ".join(verdict["remedy"] for verdict in errors)
+    assert all(str(port) in closed for port in (raft, raft + 1, lab.layout.ports["p2p"], COPY_PORT))
     assert not any(stage["changed"] for stage in controller.report()["stages"])
+    commands = read_firewall_commands(refused.log.read_text())
+    assert set(commands) == {"node-1", "node-2"}, refused.tail()
+    for name, lines in commands.items():
+        machine.execute(lab.host(name), ["sh", "-ec", "\n".join(lines)], timeout=180)
 
 
-def test_the_migration_succeeds_and_reports_the_missing_raft_firewall(lab: Settings, controller: Controller) -> None:
-    raft, p2p = lab.layout.ports["raft"], lab.layout.ports["p2p"]
-    machine.execute(lab.host("node-1"), ["ufw", "allow", f"{raft},{raft + 1},{p2p},{COPY_PORT}/tcp"])
-    machine.execute(lab.host("node-2"), ["firewall-cmd", *(f"--add-port={port}/tcp" for port in (raft, raft + 1, p2p))])
-    outcome = controller.run("migrate", *WITH_COPY_PORT)
+@pytest.mark.extended
+def test_the_plan_then_passes_and_lists_the_missing_packages(controller: Controller) -> None:
+    outcome = controller.run("plan", "--tags", "plan")
     assert outcome.code == 0, outcome.errors()
-    assert "WARNING: node-3 has no Raft firewall: nft is not installed" in outcome.text
-    (missing,) = controller.report()["missing_protections"]
-    assert (missing["member"], missing["protection"]) == ("node-3", "raft-firewall")
-    assert "apt install nftables" in missing["remedy"]
-    for host in lab.hosts[:2]:
+    assert "haproxy, iputils-ping, nftables on node-3" in outcome.text
+    assert not re.search("tool-missing|port-filtered|proxy-host-unfit|run as root", outcome.text)
+
+
+def test_the_packages_are_installed_in_spite_of_apt_and_the_proxy_needs_no_limit_on_members(
+    lab: Settings, controller: Controller
+) -> None:
+    ufw, _firewalld, other = lab.hosts
+    machine.execute(ufw, ["ufw", "prepend", "limit", f"{CLIENT_PORT}/tcp"])
+    machine.execute(other, ["sh", "-ec", LOCK_DPKG])
+    limited = controller.run("limited")
+    assert "Installed iputils-ping, nftables on node-3." in limited.text, limited.errors()
+    assert limited.code != 0 and f"cannot reach TCP port {CLIENT_PORT} of node-1" in limited.text, limited.errors()
+    assert "without a limit on connections per source" in limited.text
+    assert history.leaders(lab) == []
+    machine.execute(ufw, ["ufw", "delete", "limit", f"{CLIENT_PORT}/tcp"])
+
+
+def test_the_migration_installs_every_protection(lab: Settings, controller: Controller) -> None:
+    outcome = controller.run("migrate")
+    assert outcome.code == 0, outcome.errors()
+    assert controller.report()["missing_protections"] == []
+    for host in lab.hosts:
         assert "evnode_raft_" in machine.execute(host, ["nft", "list", "tables"]).stdout
 
 
-def test_status_reports_it_and_a_second_run_changes_nothing(controller: Controller) -> None:
-    for name, arguments in (("status", ("--tags", "status")), ("again", ())):
-        outcome = controller.run(name, *arguments)
-        assert outcome.code == 0 and outcome.count("changed") == 0, outcome.tail()
-        assert outcome.text.count("WARNING: node-") == outcome.text.count("WARNING: node-3 has no Raft firewall") > 0
+def test_a_second_run_changes_nothing(controller: Controller) -> None:
+    outcome = controller.run("again")
+    assert outcome.code == 0 and outcome.count("changed") == 0, outcome.tail()
 
 
-def test_the_proxy_is_installed_in_spite_of_apt_and_needs_no_limit_on_members(
-    lab: Settings, controller: Controller
-) -> None:
-    ufw, firewalld, other = lab.hosts
-    machine.execute(other, ["mv", "/root/nft", "/usr/sbin/nft"])
-    machine.execute(other, ["sh", "-ec", BROKEN_APT], timeout=180)
-    machine.execute(ufw, ["sh", "-ec", "ufw allow 9310/tcp; ufw limit 9090/tcp"])
-    ports = ["firewall-cmd", "--add-port=9090/tcp", "--add-port=9310/tcp"]
-    machine.execute(firewalld, ["sh", "-ec", f"{' '.join(ports)}; firewall-cmd --runtime-to-permanent"])
-    limited = controller.run("limited", "--tags", "clients", *WITH_PROXY)
-    assert limited.code != 0 and "cannot reach TCP port 9090 of node-1" in limited.text, limited.errors()
-    assert "without a limit on connections per source" in limited.text
-    machine.execute(ufw, ["ufw", "allow", "9090/tcp"])
-
-
-def test_a_run_without_tags_adds_the_proxy_and_the_missing_firewall(lab: Settings, controller: Controller) -> None:
-    outcome = controller.run("proxy", *WITH_PROXY)
-    assert outcome.code == 0 and "client proxy of" not in outcome.text, outcome.errors()
-    assert controller.report()["missing_protections"] == []
-    assert "evnode_raft_" in machine.execute(lab.host("node-3"), ["nft", "list", "tables"]).stdout
+@pytest.mark.extended
+def test_a_cluster_gets_a_missing_package_back_but_not_from_a_repair(lab: Settings, controller: Controller) -> None:
+    host = lab.host("node-3")
+    machine.execute(host, ["dpkg", "--purge", "iputils-ping"])
+    repaired = controller.run("repair", "--tags", "repair")
+    assert repaired.code == 0 and repaired.count("changed") == 0, repaired.tail()
+    outcome = controller.run("reinstall")
+    assert outcome.code == 0, outcome.errors()
+    machine.execute(host, ["ping", "-V"])
 
 
 @pytest.mark.parametrize(
@@ -132,7 +151,7 @@ def test_upkeep_of_a_follower_loses_no_transaction(
     host = lab.host(name)
     if power.wait_for_leader(lab) == host:
         successor = next(other.name for other in reversed(lab.hosts) if other != host)
-        outcome = controller.run(f"lead-{name}", "--tags", "lead", "-e", f"evnode_leader={successor}", *WITH_PROXY)
+        outcome = controller.run(f"lead-{name}", "--tags", "lead", "-e", f"evnode_leader={successor}")
         assert outcome.code == 0, outcome.errors()
     count = upkeep.count_during(lab, host, commands)
     note(f"{commands[0]}: {count}")

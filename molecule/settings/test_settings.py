@@ -24,9 +24,10 @@ from lab import chain, machine, network
 from lab.da_standin import DEFAULT_BALANCE
 from lab.shell import wait_for
 from lab.testkit import alerts, history, power
+from lab.testkit.self_repair import freeze, repair_log
 
 HOSTS = 3
-SETTINGS = {"evnode_self_repair": True}
+SETTINGS = {"evnode_client_proxy": False}  # the other scenarios have the proxy
 OLDEST_DA_HEIGHT = 50
 BAD_VARIABLE = {"evnode_environment": {"GOMEMLIMIT": "2G"}}
 STANDIN_DA_ONLY = pytest.mark.skipif(
@@ -210,39 +211,6 @@ def test_a_proxy_that_is_wanted_but_absent_degrades_the_cluster(controller):
     assert status.health["state"] == "degraded"
     absent = status.reasons()["not-installed", None]
     assert "proxy" in absent and "Self-repair" not in absent and "9310" not in absent
-
-
-def freeze(lab, host):
-    """Freeze the stand-in's DA-included height. Its node removes the file when it starts at the right DA height."""
-    marker = machine.root(host) / lab.layout.home.lstrip("/") / "standin-freeze"
-    marker.touch()
-    return marker
-
-
-def repair_log(lab, host):
-    return sh(
-        host, f"journalctl --output=cat --unit=evnode-repair-{lab.layout.unit} --unit=evnode-da-{lab.layout.unit}"
-    )
-
-
-@STANDIN_ONLY
-@pytest.mark.usefixtures("cluster")
-def test_a_frozen_follower_repairs_itself(lab):
-    """Both followers freeze, so that the test need not wait for the turn of one."""
-    leader = power.wait_for_leader(lab)
-    pids = machine.pids(leader, f"{lab.layout.unit}.service")
-    markers = {host.name: freeze(lab, host) for host in lab.hosts if host != leader}
-
-    def frozen():
-        logs = [repair_log(lab, lab.host(name))[-300:] for name in markers]
-        return f"frozen: {logs}" if all(marker.exists() for marker in markers.values()) else None
-
-    wait_for("a repair", frozen, timeout=600, interval=2)
-    (repaired,) = (lab.host(name) for name, marker in markers.items() if not marker.exists())
-    for marker in markers.values():
-        marker.unlink(missing_ok=True)
-    assert "Restarting the node, because its DA-included height is frozen (repair 1)" in repair_log(lab, repaired)
-    assert machine.pids(power.wait_for_leader(lab), f"{lab.layout.unit}.service") == pids
 
 
 @pytest.mark.extended

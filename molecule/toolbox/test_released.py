@@ -14,13 +14,14 @@ from lab import chain, machine
 from lab.bench import export_tree
 from lab.settings import Settings
 from lab.testkit import adoption, operator, toolbox
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import RELEASED_SETTINGS, Controller
 from lab.testkit.toolbox.wallet import Wallet
 
 HOSTS = 3
 CHAIN = False
 PACKAGES = toolbox.PACKAGES
 RELEASE = "dbba0b4"
+BY_HAND = ("-e", "evnode_edit_compose=false")
 # What the refusals of that version asked for.
 PORTS = {
     "da-local": {"local-da": ["127.0.0.1:7980:7980"]},
@@ -35,8 +36,7 @@ pytestmark = pytest.mark.extended
 
 @pytest.fixture(scope="module")
 def settings(lab: Settings) -> dict[str, object]:
-    example = yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8"))
-    return {**example, "evnode_config_overrides": {"da.address": chain.da_address(lab)}}
+    return {**RELEASED_SETTINGS, "evnode_config_overrides": {"da.address": chain.da_address(lab)}}
 
 
 @pytest.fixture(scope="module")
@@ -89,7 +89,6 @@ def test_the_printed_commands_uninstall_after_its_undo(lab: Settings, released: 
     refused = operator.run(today, "uninstall-refused", "--tags", "remove", "-e", "evnode_uninstall=true")
     commands = operator.list_commands(refused, r"\d\. ")
     assert len(commands) == 4, refused.tail()
-    assert operator.edit_compose_files(host, operator.run(today, "adopt-refused", *commands[0]), operator.BEFORE_MOVE)
     with Wallet(host, 0) as wallet:
         assert wallet.list_lost() == []
         for command in commands:
@@ -102,6 +101,8 @@ def test_the_printed_commands_uninstall_after_its_undo(lab: Settings, released: 
 def test_a_peer_that_stays_away_is_named_in_the_last_lines(lab: Settings, today: Controller) -> None:
     """A firewall that admits only established connections cuts the full node off with the move."""
     host = lab.hosts[0]
+    refused = operator.run(today, "adopt-refused", "--tags", "adopt", *BY_HAND)
+    assert operator.edit_compose_files(host, refused, operator.BEFORE_MOVE)
     toolbox.wait_for_peers(host, 1)
     rules = "".join(
         f"chain {hook}_hook {{\ntype filter hook {hook} priority 0; tcp dport 30303 ct state new drop;\n}}\n"
@@ -109,7 +110,7 @@ def test_a_peer_that_stays_away_is_named_in_the_last_lines(lab: Settings, today:
     )
     machine.execute(host, ["nft", "-f", "-"], stdin=f"table inet firewall {{\n{rules}}}\n")
     with Wallet(host, 0) as wallet:
-        moved = operator.run(today, "adopt-cut-off", "--tags", "adopt")
+        moved = operator.run(today, "adopt-cut-off", "--tags", "adopt", *BY_HAND)
         assert "the move: container ev-reth-fullnode (peer of the execution client)." in moved.tail(4), moved.tail()
         assert "Health: degraded" in moved.tail(1)
         machine.execute(host, ["nft", "delete table inet firewall"])

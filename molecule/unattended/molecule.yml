@@ -1,5 +1,5 @@
 ---
-# What grows or breaks in months without an operator: memory, disks and the history of the DA node.
+# What grows or breaks in months without an operator: memory, disks, clocks, paths and the history of the DA node.
 verifier:
   name: testinfra
   directory: .

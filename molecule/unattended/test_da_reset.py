@@ -22,7 +22,6 @@ pytestmark = [
 ]
 
 HOSTS = 3
-SETTINGS = {"evnode_self_repair": True}
 
 
 def read_da_head(lab):

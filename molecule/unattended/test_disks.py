@@ -18,7 +18,6 @@ from lab.testkit import history, operator, power
 pytestmark = pytest.mark.extended
 
 HOSTS = 3
-SETTINGS = {"evnode_watch_port": 9310}
 VOLUME_MIB = 300
 _MOVE = f"cp -a $1 /tmp/saved; mount -t tmpfs -o size={VOLUME_MIB}m volume $1; cp -aT /tmp/saved $1; rm -r /tmp/saved"
 

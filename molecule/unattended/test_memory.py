@@ -8,7 +8,6 @@ from __future__ import annotations
 import time
 
 import pytest
-import yaml
 
 from lab import execution, machine
 from lab.bench import export_tree
@@ -17,7 +16,7 @@ from lab.testkit import history, operator, power
 from lab.testkit.clients import Client
 from lab.testkit.ledger import Ledger
 from lab.testkit.memory import MemoryLimit, read_anonymous
-from lab.testkit.playbook import EXAMPLE_SETTINGS, Controller
+from lab.testkit.playbook import RELEASED_SETTINGS, Controller
 
 pytestmark = [
     pytest.mark.extended,
@@ -27,8 +26,6 @@ pytestmark = [
 
 HOSTS = 3
 EXECUTION = "geth on node-1"
-PACKAGES = "haproxy"
-SETTINGS = {**yaml.safe_load(EXAMPLE_SETTINGS.read_text(encoding="utf-8")), "evnode_execution_service": execution.UNIT}
 RELEASE = "dbba0b4"
 RATE, PADDING = 2, 60_000
 LIMIT = 680 << 20
@@ -47,7 +44,7 @@ def list_processes(lab):
 def test_a_follower_of_the_release_is_killed(lab, directory, note):
     source = export_tree(RELEASE)
     released = Controller(
-        lab, directory / "released", cwd=source, collections=source / "collections", settings=SETTINGS
+        lab, directory / "released", cwd=source, collections=source / "collections", settings=RELEASED_SETTINGS
     )
     released.run_tags("all")
     leader, began_at = power.wait_for_leader(lab), time.monotonic()

@@ -46,3 +46,19 @@
       vars:
         stage_role: backup
         stage_tasks: finish
+
+- name: Check the inventory's choice about secrets
+  hosts: evnode_members
+  strategy: ansible.builtin.linear
+  gather_facts: false
+  become: true
+  ignore_unreachable: true # an unreachable host is reported as a finding
+  tasks:
+    - name: "Skip: the inventory has decided"
+      ansible.builtin.meta: end_play
+      when: lookup('evnode.sequencer_ha.run_value', 'has_secrets_choice')
+    - name: Fail until the inventory has decided
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.backup
+        tasks_from: choice.yml
+        rolespec_validate: false

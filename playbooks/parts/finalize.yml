@@ -9,9 +9,9 @@
     - name: "Skip: the cluster is up to date"
       ansible.builtin.meta: end_play
       when: plan_inspection.is_up_to_date | default(false)
-    - name: "Skip: a repair restarts no node without all members"
+    - name: "Skip: a repair restarts no node without all members, or with an unknown setting"
       ansible.builtin.meta: end_play
-      when: discovery_chain.down | length > 0
+      when: discovery_chain.down | length > 0 or plan_repair.holds_settings | default(false)
     - name: Write the final configuration and restart the followers
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml

@@ -13,8 +13,7 @@
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
-        stage_role: maintenance
-        stage_tasks: halt
+        stage_role: halt
         stage_left: This run has not halted the chain. The error above says how to continue.
     - name: Release the run lock
       ansible.builtin.import_role:

@@ -33,11 +33,23 @@
     - name: "Skip: the cluster is up to date"
       ansible.builtin.meta: end_play
       when: plan_inspection.is_up_to_date | default(false)
+    # A stage may run without preflight.
+    - name: Check that SSH verifies the new hosts
+      evnode.sequencer_ha.decide:
+        about: require_verified_joiners
+      run_once: true
+      when: discovery_chain.joining | length > 0
     - name: Check the plan approval and acquire the run lock
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml
       vars:
         stage_role: lock
+    - name: Install missing packages # here, because the Raft firewall needs them
+      ansible.builtin.import_tasks:
+        file: ../tasks/stage.yml
+      vars:
+        stage_role: tools
+      when: lookup('evnode.sequencer_ha.run_value', 'packages') | length > 0 and not ansible_check_mode
     - name: Allow new members in the Raft firewall
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml

@@ -61,18 +61,34 @@
       block:
         - name: Start the members together if there is no quorum, or a member is down
           ansible.builtin.include_role:
-            name: evnode.sequencer_ha.raft_bootstrap
-            tasks_from: outage.yml
+            name: evnode.sequencer_ha.recovery
           when: (discovery_chain.lacks_quorum or discovery_chain.down | length > 0) and not ansible_check_mode
+        - name: Check the Raft state of the stopped members
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.recovery
+            tasks_from: lost_state.yml
+
+        - name: Give the members the cluster's chain rules
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.restart
+            tasks_from: missing_rules.yml
+          when: discovery_chain.execution_rpc | length > 0 and restart_missing_rules is not defined and not ansible_check_mode
+
         - name: Start the members one at a time
           ansible.builtin.include_role:
-            name: evnode.sequencer_ha.raft_bootstrap
+            name: evnode.sequencer_ha.recovery
             tasks_from: start.yml
           when:
-            - inventory_hostname in discovery_chain.starting
+            - inventory_hostname in discovery_chain.starting and inventory_hostname not in recovery_lost.members
             # Without all hosts, only the task above knows which members cannot double-sign.
             - discovery_chain.down | length == 0 or ansible_check_mode
-              or raft_bootstrap_outage.report.runs or inventory_hostname in raft_bootstrap_recovery.start
+              or recovery_outage.report.runs or inventory_hostname in recovery_plan.start
+        - name: Readmit the members that have lost their Raft state
+          ansible.builtin.include_role:
+            name: evnode.sequencer_ha.recovery
+            tasks_from: readmit.yml
+          when: recovery_lost.members | length > 0
+
         - name: Keep the run lock for the next stage
           ansible.builtin.meta: end_host
       always:
@@ -87,10 +103,13 @@
   become: true
   tags: [clients, cutover]
   tasks:
+    - name: "Skip: check mode has not installed the tools for this stage"
+      ansible.builtin.meta: end_play
+      when: lookup('evnode.sequencer_ha.run_value', 'is_preview_limited')
     - name: "Skip: the client path is up to date, or not managed"
       ansible.builtin.meta: end_play
       when: >-
-        plan_inspection.is_up_to_date | default(false)
+        plan_inspection.is_up_to_date | default(false) or plan_repair.holds_settings | default(false)
         or groups['evnode_members'] | reject('in', ansible_play_hosts + discovery_chain.down) | list | length > 0
         or not (lookup('evnode.sequencer_ha.run_value', 'client_parts')
                 or lookup('evnode.sequencer_ha.run_value', 'watch_port'))

@@ -19,10 +19,9 @@
       block:
         - name: Start the members that cannot double-sign
           ansible.builtin.include_role:
-            name: evnode.sequencer_ha.raft_bootstrap
-            tasks_from: outage.yml
+            name: evnode.sequencer_ha.recovery
           vars:
-            raft_bootstrap_tries_again: >-
+            recovery_tries_again: >-
               {{ 'repair' in evnode_run_tags or not (discovery_chain.unread or evnode_in_maintenance) }}
       always:
         - name: Release the run lock
@@ -32,8 +31,8 @@
             rolespec_validate: false
     - name: Report the recovery and skip the other stages
       ansible.builtin.include_role:
-        name: evnode.sequencer_ha.raft_bootstrap
-        tasks_from: outage_end.yml
+        name: evnode.sequencer_ha.recovery
+        tasks_from: report.yml
       when:
         - discovery_chain.unread | length > 0 and discovery_chain.down | length == 0
-        - (raft_bootstrap_recovery | default({})).start | default([]) | length > 0
+        - (recovery_plan | default({})).start | default([]) | length > 0

@@ -15,7 +15,7 @@
       register: provision_removal
     - name: Uninstall without the sequencer's unit
       ansible.builtin.include_role:
-        name: evnode.sequencer_ha.provision
+        name: evnode.sequencer_ha.remove
         tasks_from: uninstall_after_undo.yml
         rolespec_validate: false
       when: provision_removal.is_undone
@@ -31,11 +31,13 @@
       block:
         - name: Remove the keys, unit and configuration
           ansible.builtin.import_role:
-            name: evnode.sequencer_ha.provision
-            tasks_from: remove.yml
+            name: evnode.sequencer_ha.remove
       always:
         - name: Release the run lock
           ansible.builtin.include_role:
             name: evnode.sequencer_ha.lock
             tasks_from: release.yml
             rolespec_validate: false
+
+- name: Update the load balancers
+  ansible.builtin.import_playbook: load_balancers.yml

@@ -43,8 +43,8 @@
       ansible.builtin.import_tasks:
         file: ../tasks/stage.yml
       vars:
-        stage_role: node_config
-        stage_tasks: services_update
+        stage_role: services
+        stage_tasks: update
 
 - name: Restore and start the existing members, and route clients
   ansible.builtin.import_playbook: members.yml
@@ -59,3 +59,6 @@
 
 - name: Release the run lock
   ansible.builtin.import_playbook: end.yml
+
+- name: Update the load balancers
+  ansible.builtin.import_playbook: load_balancers.yml

@@ -12,8 +12,8 @@
       ansible.builtin.include_tasks:
         file: ../tasks/stage.yml
       vars:
-        stage_role: maintenance
-        stage_tasks: "{{ 'resume' if evnode_maintenance | default('', true) else 'resume_chain' }}"
+        stage_role: "{{ 'maintenance' if evnode_maintenance | default('', true) else 'halt' }}"
+        stage_tasks: resume
         stage_left: Fix the error above and run the same command again.
     - name: Release the run lock
       ansible.builtin.import_role:

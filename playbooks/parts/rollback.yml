@@ -57,3 +57,6 @@
         - name: Clean up after a failure
           ansible.builtin.include_tasks:
             file: ../tasks/failed.yml
+
+- name: Update the load balancers
+  ansible.builtin.import_playbook: load_balancers.yml

@@ -1,5 +1,6 @@
 ---
 # One play per stage. Each is idempotent, and can run alone by its tag.
+# Until the cutover, a failure on one member stops the run on all of them.
 # Every play sets the linear strategy, regardless of ansible.cfg, because members must wait for each other after every task.
 - name: Start stopped members before a check can refuse the run
   ansible.builtin.import_playbook: outage.yml
@@ -32,10 +33,16 @@
       ansible.builtin.meta: end_play
       when: discovery_chain.joining | length == 0
     - name: Install the service account, directories, binary and unit
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: provision
+      any_errors_fatal: true
+      ignore_unreachable: false
+      block:
+        - name: Run the role provision
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.provision
+      rescue:
+        - name: Stop the run
+          ansible.builtin.include_tasks:
+            file: ../tasks/stage_failed.yml
 
 - name: Copy the signing key to the new members
   hosts: evnode_members
@@ -48,10 +55,16 @@
       ansible.builtin.meta: end_play
       when: discovery_chain.joining | length == 0
     - name: Copy and verify the keys
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: secrets
+      any_errors_fatal: true
+      ignore_unreachable: false
+      block:
+        - name: Run the role secrets
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.secrets
+      rescue:
+        - name: Stop the run
+          ansible.builtin.include_tasks:
+            file: ../tasks/stage_failed.yml
 
 - name: Check that peer IDs are unique
   hosts: evnode_members
@@ -81,10 +94,16 @@
       ansible.builtin.meta: end_play
       when: discovery_chain.joining | length == 0
     - name: Run the initial sync
-      ansible.builtin.import_tasks:
-        file: ../tasks/stage.yml
-      vars:
-        stage_role: data_sync
+      any_errors_fatal: true
+      ignore_unreachable: false
+      block:
+        - name: Run the role data_sync
+          ansible.builtin.import_role:
+            name: evnode.sequencer_ha.data_sync
+      rescue:
+        - name: Stop the run
+          ansible.builtin.include_tasks:
+            file: ../tasks/stage_failed.yml
 
 - name: Write the cluster configuration
   hosts: evnode_members
@@ -99,9 +118,24 @@
       when: discovery_chain.state in ['committed', 'cluster']
     - name: Write the configuration
       block:
-        - name: Write the configuration without a restart
+        - name: Prepare a change of members
           ansible.builtin.include_tasks:
-            file: ../tasks/config.yml
+            file: ../tasks/change.yml
+          when: discovery_chain.state in ['regroup', 'replace'] or discovery_chain.removals is not none
+        - name: Stage the cluster configuration
+          when: discovery_chain.state in ['single', 'regroup'] or inventory_hostname in discovery_chain.joining and discovery_chain.state == 'replace'
+          any_errors_fatal: true
+          ignore_unreachable: false
+          block:
+            - name: Run the role node_config
+              ansible.builtin.import_role:
+                name: evnode.sequencer_ha.node_config
+              vars:
+                node_config_stage: "{{ 'final' if discovery_chain.state == 'replace' else 'first' }}"
+          rescue:
+            - name: Stop the run
+              ansible.builtin.include_tasks:
+                file: ../tasks/stage_failed.yml
         - name: Keep the run lock for the next stage
           ansible.builtin.meta: end_host
       always:
@@ -123,6 +157,9 @@
     - name: "Skip: no member is being replaced"
       ansible.builtin.meta: end_play
       when: discovery_chain.state != 'replace'
+    - name: "Skip: check mode has not installed the tools for this stage"
+      ansible.builtin.meta: end_play
+      when: lookup('evnode.sequencer_ha.run_value', 'is_preview_limited')
     - name: Configure and join the new member
       block:
         - name: Update the new member's configuration
@@ -154,6 +191,9 @@
     - name: "Skip: the chain already runs as a cluster"
       ansible.builtin.meta: end_play
       when: discovery_chain.state in ['committed', 'cluster', 'replace']
+    - name: "Skip: check mode has not installed the tools for this stage"
+      ansible.builtin.meta: end_play
+      when: lookup('evnode.sequencer_ha.run_value', 'is_preview_limited')
     - name: Prepare and run the cutover
       block:
         - name: Update the configuration
@@ -161,13 +201,19 @@
             file: ../tasks/config.yml
           when: "'raft' not in (node_config_written | default({})).modes | default([])"
         - name: Prepare the cutover
-          ansible.builtin.import_tasks:
-            file: ../tasks/stage.yml
-          vars:
-            stage_role: raft_bootstrap
-            stage_tasks: prepare
+          any_errors_fatal: true
+          ignore_unreachable: false
+          block:
+            - name: Run the role raft_bootstrap
+              ansible.builtin.import_role:
+                name: evnode.sequencer_ha.raft_bootstrap
+                tasks_from: prepare.yml
+          rescue:
+            - name: Stop the run
+              ansible.builtin.include_tasks:
+                file: ../tasks/stage_failed.yml
         - name: Run the cutover
-          ansible.builtin.include_role:
+          ansible.builtin.import_role:
             name: evnode.sequencer_ha.raft_bootstrap
         - name: Keep the run lock for the next stage
           ansible.builtin.meta: end_host
@@ -182,3 +228,13 @@
 
 - name: Apply the final configuration
   ansible.builtin.import_playbook: finalize.yml
+
+- name: Remove the admin API, and open the RPC port
+  ansible.builtin.import_playbook: rpc_port.yml
+
+- name: Update the load balancers
+  ansible.builtin.import_playbook: load_balancers.yml
+  tags: [clients, cutover, finalize]
+
+- name: Give the full nodes all members as peers
+  ansible.builtin.import_playbook: full_nodes.yml

@@ -1,8 +1,9 @@
 ---
+# The stage config of parts/stages.yml, for a cutover that runs without it.
 - name: Prepare a change of members
   ansible.builtin.include_tasks:
     file: change.yml
-  when: discovery_chain.state in ['regroup', 'replace']
+  when: discovery_chain.state in ['regroup', 'replace'] or discovery_chain.removals is not none
 - name: Stage the cluster configuration
   ansible.builtin.import_tasks:
     file: stage.yml

@@ -1,32 +1,16 @@
 ---
-# Wraps a stage that does not affect block production. Ansible reports what failed on which host; this adds the consequence.
+# Runs stage_tasks of stage_role, and stops the run on all members if it fails on one. The role is loaded only if the
+# run gets here, which suits actions and the stages that most runs skip.
 - name: Run the stage
   any_errors_fatal: true
   ignore_unreachable: false
   block:
-    - name: "{{ stage_name | default(ansible_play_name) }}"
+    - name: Run the stage's role
       ansible.builtin.include_role:
         name: "evnode.sequencer_ha.{{ stage_role }}"
         tasks_from: "{{ stage_tasks | default('main') }}"
         rolespec_validate: false # the first play of every run has checked the settings
   rescue:
-    # First, because the tasks below can fail too.
-    - name: Release the run lock
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.lock
-        tasks_from: release.yml
-        rolespec_validate: false
-      when: (discovery_chain | default({})).run is defined
-    - name: Show the health of the chain
-      ansible.builtin.include_role:
-        name: evnode.sequencer_ha.verification
-        tasks_from: health.yml
-        rolespec_validate: false
-    - name: Report what the failure has left unfinished
-      ansible.builtin.fail:
-        msg: "{{ stage_left | default(evnode_left_alone) }}"
-      vars:
-        evnode_left_alone: >-
-          The run stopped at this stage, which does not affect block production. Fix the error above and run the same
-          command again.
-      run_once: true
+    - name: Stop the run
+      ansible.builtin.include_tasks:
+        file: stage_failed.yml

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Controller side of backup: masks the secrets in the member's configuration here, where PyYAML is installed."""
+"""Controller side of backup: masks and encrypts the secrets here, where PyYAML and the Vault password are."""
 
 from __future__ import annotations
 
@@ -11,17 +11,18 @@ import typing as t
 
 from ansible.plugins.action import ActionBase
 
-from ..module_utils._backup.manifest import CONFIG, SECRETS
-from ..module_utils._node import flags
-from ..module_utils._system import unit_file, unit_writer
+from ..module_utils._backup.manifest import SECRETS, VAULT
+from ..module_utils._backup.software import Saved
+from ..module_utils._system import unit_writer
 from ..module_utils._system.paths import CONFIG_DIR, MODE_FILES
-from ..module_utils._types.backup import HaltedBlock, Manifest
+from ..module_utils._types.profile import Profile
 from ..plugin_utils._action.remote import call, secrets_hidden
-from ..plugin_utils._config import backup_config, node_yaml
+from ..plugin_utils._config import backup_config, backup_contents
 from ..plugin_utils._config.secret_files import root_paths, sources
+from ..plugin_utils._output.backup_summary import describe_backup
+from ..plugin_utils._run import backup_vault
+from ..plugin_utils._run.backup_vault import Choice
 from ..plugin_utils._run.run import Run
-
-_T = t.TypeVar("_T")
 
 
 class ActionModule(ActionBase):
@@ -30,33 +31,45 @@ class ActionModule(ActionBase):
 
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
-        run, variables = Run(task_vars), task_vars or {}
-        name = str(variables["inventory_hostname"])
-        arguments = {"profile": run.profiles[name], "run": run.chain["run"], **self._task.args}
+        run, self._variables = Run(task_vars), task_vars or {}
+        name = str(self._variables["inventory_hostname"])
         with secrets_hidden(run):
+            arguments = {"profile": run.profiles[name], "run": run.chain["run"], "address": run.addresses[name]}
+            arguments.update(self._task.args)
             if arguments["state"] == "finished":
-                arguments["manifest"], arguments["files"] = self._describe(run, name, variables)
-            answer = call(self, "backup", arguments, variables)
-        returned = ("changed", "estimate", "seconds", "path", "height", "sha256")
-        result.update({key: answer[key] for key in returned if key in answer})
-        if "path" in answer:
-            contents = (
-                "It contains the signing key and other secrets, so encrypt every copy."
-                if arguments["manifest"]["contains_secrets"]
-                else "It does NOT contain the signing key or other secrets, which a restore needs: keep them elsewhere."
-            )
-            result["summary"] = (
-                f"Wrote the backup of height {answer['height']} to {name}:{answer['path']}. {contents} Keep "
-                f"evnode_restore_sha256={answer['sha256']} apart from the backup, so that a restore can detect changes."
-            )
-            result["summary"] += _describe_halt(arguments.get("halted_block"))
-            stats = {"evnode_last_backup": f"{name}:{answer['path']}", "evnode_last_backup_sha256": answer["sha256"]}
-            result["ansible_stats"] = {"data": stats, "per_host": False, "aggregate": False}
-        return result
+                return {**result, **self._finish(run, name, arguments)}
+            answer = call(self, "backup", arguments, self._variables)
+        return {**result, **{key: answer[key] for key in ("changed", "estimate", "seconds") if key in answer}}
 
-    def _describe(self, run: Run, name: str, variables: dict[str, t.Any]) -> tuple[Manifest, dict[str, str]]:
-        """Return the manifest and, in Base64, the files with which this member runs in the cluster."""
-        profile, with_secrets = run.profiles[name], bool(run.settings.get("evnode_backup_secrets"))
+    def _finish(self, run: Run, name: str, arguments: dict[str, t.Any]) -> dict[str, t.Any]:
+        profile, block, choice = run.profiles[name].copy(), arguments.get("halted_block"), backup_vault.read_choice(run)
+        # The next release may already be installed on a halted member.
+        if block and block["binary_sha256"]:
+            profile["binary_sha256"] = block["binary_sha256"]
+        answer = call(self, "backup", {**arguments, "state": "software", "profile": profile}, self._variables)
+        saved = Saved(*(answer[field] for field in Saved._fields))
+        contents = backup_contents.divide(profile, self._read_files(profile), saved, run.settings.hide)
+        files = dict(contents.files)
+        if choice is Choice.ENCRYPTED:
+            files[VAULT] = backup_vault.encrypt(contents.secrets)
+        elif choice is Choice.UNENCRYPTED:
+            files.update({f"{SECRETS}/{file}": content for file, content in contents.secrets.items()})
+        finished = {
+            **arguments,
+            "manifest": {"member": name, "contains_secrets": files != contents.files, **contents.manifest},
+            "files": {file: base64.b64encode(content).decode() for file, content in files.items()},
+        }
+        answer = call(self, "backup", finished, self._variables)
+        place = f"{name}:{answer['path']}"
+        stats = {"evnode_last_backup": place, "evnode_last_backup_sha256": answer["sha256"]}
+        return {
+            **{key: answer[key] for key in ("changed", "path", "height", "sha256")},
+            "summary": describe_backup(place, answer["height"], answer["sha256"], contents, choice, block),
+            "ansible_stats": {"data": stats, "per_host": False, "aggregate": False},
+        }
+
+    def _read_files(self, profile: Profile) -> dict[str, bytes]:
+        """Return the files with which this member's node runs in the cluster, by their names in a backup."""
         mode_files = {f"{CONFIG_DIR}/{profile['unit']}/raft/{file}": file for file in MODE_FILES}
         names = {**dict(zip(sources(profile), backup_config.file_names(profile).values(), strict=True)), **mode_files}
         request = {
@@ -66,49 +79,10 @@ class ActionModule(ActionBase):
             "user": profile["user"],
             "group": profile["group"],
         }
-        read = call(self, "secret_files", request, variables)["files"]
+        read = call(self, "secret_files", request, self._variables)["files"]
         contents = {names[file["path"]]: base64.b64decode(file["content"]) for file in read if file["present"]}
         if profile["environment"]:
-            raw = call(self, "sequencer_info", {"unit": profile["unit"]}, variables)["raw"]
+            raw = call(self, "sequencer_info", {"unit": profile["unit"]}, self._variables)["raw"]
             assignments = unit_writer.variables_from(raw["unit_settings"]["environment"])
             contents[backup_config.VARIABLES] = unit_writer.environment_file(assignments).encode()
-        secrets = backup_config.secret_values(profile, contents)
-
-        def hide(data: _T) -> _T:
-            return t.cast("_T", backup_config.mask_values(run.settings.hide(data), secrets))
-
-        command_line = unit_file.read_arguments_file(contents["args.env"].decode("utf-8", "surrogateescape"))
-        document = flags.mask_settings(hide(node_yaml.load(backup_config.drop_polling(contents["evnode.yaml"]))))
-        files = {
-            f"{CONFIG}/{backup_config.GENESIS}": contents.pop(backup_config.GENESIS),
-            f"{CONFIG}/evnode.yaml": node_yaml.dump(document).encode(),
-        }
-        if with_secrets:
-            files.update({f"{SECRETS}/{file}": content for file, content in contents.items()})
-        node = backup_config.unit_profile(profile)
-        node["application_flags"] = hide(node["application_flags"])
-        # The next release may already be installed on a halted member.
-        if checksum := (self._task.args.get("halted_block") or {}).get("binary_sha256"):
-            node["binary_sha256"] = checksum
-        manifest: Manifest = {
-            "member": name,
-            "cluster": profile["cluster"],
-            "unit": profile["unit"],
-            "command_line": [profile["binary"], *flags.mask_arguments(hide(command_line))],
-            "contains_secrets": with_secrets,
-            "required_secrets": sorted(contents.keys() - set(MODE_FILES)),
-            "node": node,
-        }
-        return manifest, {file: base64.b64encode(content).decode() for file, content in files.items()}
-
-
-def _describe_halt(block: HaltedBlock | None) -> str:
-    if not block:
-        return ""
-    last = block["halt_height"]
-    if block["height"] == last:
-        return " It has the last block before the halt."
-    if not last:
-        return " WARNING: Neither its real height nor the last block before the halt is known."
-    found = "It lacks the last blocks before the halt" if block["height"] else "Its real height is unknown"
-    return f" WARNING: {found}. A restore has to reach block {last}, if necessary from the DA layer or a full node."
+        return contents

@@ -64,8 +64,6 @@ class ActionModule(ActionBase):
             # Another callback may hide the task that prints it, for example with display_ok_hosts=false. Since
             # ansible-core 2.19, that also hides a warning(), which becomes a part of the task's result.
             self._display.display(f"[WARNING]: {visible(health['summary'])}", color=C.COLOR_WARN, stderr=True)
-        if decision.get("warning"):
-            self._display.warning(f"Deprecated settings: {decision['warning']}")
         if decision.get("single_run_settings"):
             self._display.warning(
                 f"The inventory sets {' and '.join(decision['single_run_settings'])}, which is meant for a single "

@@ -50,7 +50,7 @@ class SyncProgress:
         self._grew = now
         self._head_known, self._compared, self._distance = False, now, target
         self._fell_behind = False
-        self._seen: collections.deque[tuple[float, int]] = collections.deque()
+        self._seen: collections.deque[tuple[float, int, int]] = collections.deque()
 
     @property
     def is_at_tip(self) -> bool:
@@ -67,7 +67,7 @@ class SyncProgress:
             self._grew = now
         self.height = polled.height
         self._compare(bool(polled.head), now)
-        self._seen.append((now, polled.height))
+        self._seen.append((now, polled.height, polled.head or 0))
         while len(self._seen) > 2 and now - self._seen[0][0] > _RATE_WINDOW_S:
             self._seen.popleft()
         return self._line()
@@ -97,8 +97,13 @@ class SyncProgress:
         """Return blocks per second over the last half minute, None before the second poll."""
         if len(self._seen) < 2:
             return None
-        (then, low), (now, high) = self._seen[0], self._seen[-1]
+        (then, low, _head), (now, high, _head) = self._seen[0], self._seen[-1]
         return (high - low) / (now - then) if now > then else None
+
+    def _growth(self) -> float:
+        """Return the blocks per second that the chain has added in the same time."""
+        (then, _height, low), (now, _height, high) = self._seen[0], self._seen[-1]
+        return (high - low) / (now - then) if low and high else 0
 
     def poll_interval_s(self) -> float:
         """Return the time until the next poll. Each costs the follower a second of CPU, so a long sync gets fewer."""
@@ -113,7 +118,8 @@ class SyncProgress:
         rate = self.rate()
         if rate is None or self.is_at_tip:
             return line
-        remaining_time = f"{(self.target - height) / rate:.0f} s left" if rate > 0 else "time left unknown"
+        gain = rate - self._growth()
+        remaining_time = f"{(self.target - height) / gain:.0f} s left" if gain > 0 else "time left unknown"
         return (
             f"{line}, {rate:.0f} blocks/s, {remaining_time}"
             if rate >= 10

@@ -16,21 +16,23 @@ from ..plugin_utils._action.run_values import cluster_rtt_ms, peer_ids
 from ..plugin_utils._config import sources
 from ..plugin_utils._config.file_set import Options, build_file_set, pack_request
 from ..plugin_utils._config.original import has_own_unit
+from ..plugin_utils._run.client_unit import find_client_unit
 from ..plugin_utils._run.run import Run
 
-_NEED_MATERIAL = ("prepared", "installed", "inspected", "sealed", "data_moved")
-_INSTALL_SERVICES = ("installed", "inspected", "services_installed")
+_NEED_SECRET_CONFIG = ("prepared", "installed", "inspected", "sealed", "readmitted", "data_moved")
+_INSTALL_SERVICES = ("inspected", "services_installed")
+_NEED_CLIENT = (*_INSTALL_SERVICES, "installed", "guarded", "leadership_transferred")
 
 
 class ActionModule(MemberAction):
-    MODULE = "member"
+    """Also the action of the modules that meta/runtime.yml redirects here."""
 
     @staticmethod
     def secret_options(run: Run, state: str) -> dict[str, t.Any]:
-        if state in _NEED_MATERIAL:
-            sources.refuse_untrusted_material(run)
-        cluster, material = run.chain["cluster"], sources.find_material(run)
-        variables = (material.get("environment") if material else None) or []
+        if state in _NEED_SECRET_CONFIG:
+            sources.refuse_untrusted_config(run)
+        cluster, secret_config = run.chain["cluster"], sources.find_secret_config(run)
+        variables = (secret_config.get("environment") if secret_config else None) or []
         is_first = run.host == run.sequencer and not run.sequencer_profile["provisioned"]
         options: dict[str, t.Any] = {
             "role": "sequencer" if is_first else "joiner",
@@ -38,35 +40,33 @@ class ActionModule(MemberAction):
         }
         if state in ("installed", "inspected"):
             options.update(_from_original(run, run.host))
-        if state in (*_INSTALL_SERVICES, "leadership_transferred") and (client := _execution_client(run)):
+        if state in _NEED_CLIENT and (client := _execution_client(run)):
             options["client"] = client
+        if state in (*_INSTALL_SERVICES, "guarded"):
+            options["intake_ports"] = run.settings.get("evnode_intake_ports", run.host)
         if state in _INSTALL_SERVICES and run.settings.get("evnode_self_repair"):
-            options.update(self_repair=True, intake_ports=run.settings.get("evnode_intake_ports", run.host))
+            options["self_repair"] = True
         if state == "inspected":
             final = Options(cluster, peer_ids(run), cluster_rtt_ms(run), "final", ["follower", "raft"])
-            on_disk = sources.readings_of(run)[run.host]
+            on_disk = sources.configs_of(run)[run.host]
             options["files"] = pack_request({"files": build_file_set(run, final, on_disk).files, "based_on": on_disk})
             options["run_key"] = run.variable("discovery_run_key")
         return options
 
 
 def _execution_client(run: Run) -> dict[str, str] | None:
-    """Return this host's execution client, if the inventory names its unit.
-
-    Never a unit that was only discovered: self-repair takes this one as its permission.
-    """
-    unit = str(run.settings.get("evnode_execution_service") or "").strip().removesuffix(".service")
+    unit = find_client_unit(run, run.host)
     url = run.chain["execution_rpc"].get(run.host) if unit else None
-    return {"unit": unit, "url": url} if url else None
+    return {"unit": unit, "url": url} if unit and url else None
 
 
 def _from_original(run: Run, name: str) -> dict[str, t.Any]:
     """Return the options for a member's unit that must not depend on which host is in evnode_sequencer."""
-    readings = sources.cluster_readings(run)
-    if not readings:
+    configs = sources.cluster_configs(run)
+    if not configs:
         return {}
     options: dict[str, t.Any] = {}
-    if name in readings and has_own_unit(readings[name]):
+    if name in configs and has_own_unit(configs[name]):
         options["role"] = "sequencer"  # a joiner's unit would replace the operator's
     try:
         original = sources.original_of(run)

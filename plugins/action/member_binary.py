@@ -14,8 +14,6 @@ from ..plugin_utils._run.run import Run
 
 
 class ActionModule(MemberAction):
-    MODULE = "member_binary"
-
     @staticmethod
     def secret_options(run: Run, state: str) -> dict[str, t.Any]:
         if state == "binary_tested" and (flags := run.settings.get("evnode_application_flags", run.host)):

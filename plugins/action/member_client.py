@@ -11,9 +11,11 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._member.member import profile_of, rewrite_for_member
+from ..module_utils._node.client_apis import without_admin
 from ..module_utils._node.flags import execution_url
 from ..plugin_utils._action.remote import call, secrets_hidden
-from ..plugin_utils._config.sources import find_material
+from ..plugin_utils._clients.rpc_port import find_wanted
+from ..plugin_utils._config.sources import find_secret_config
 from ..plugin_utils._run.registered import Result
 from ..plugin_utils._run.run import Run
 
@@ -35,9 +37,9 @@ class ActionModule(ActionBase):
         members = run.chain["cluster"]["members"]
         profile = profile_of(name, run.chain["sequencer"], members)
         execution = profile.get("execution") or {}
-        material = find_material(run)
+        secret_config = find_secret_config(run)
         # A profile hides the account and the password in a URL.
-        arguments = json.loads(base64.b64decode(material["arguments"])) if material else []
+        arguments = json.loads(base64.b64decode(secret_config["arguments"])) if secret_config else []
         (member,) = (member for member in members if member["name"] == name)
         node = {
             **{key: str(profile.get(key) or "") for key in _NODE},
@@ -50,6 +52,8 @@ class ActionModule(ActionBase):
         module_args = {**self._task.args, "node": node}
         source = (run.results.get(Result.PROVISION_CLIENT_SOURCE, run.sequencer) or {}).get("source")
         if name != run.sequencer and source:
+            if find_wanted(run):
+                source = {**source, "arguments": without_admin(source["arguments"])}
             module_args["source"] = base64.b64encode(json.dumps(source).encode()).decode()
         with secrets_hidden(run):
             answer = call(self, "member_client", module_args, variables)

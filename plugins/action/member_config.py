@@ -60,7 +60,7 @@ class ActionModule(ActionBase):
             on_disk = unconfirmed = None
             if options.stage == "final":
                 # Discovery has read it before the run lock, so the host writes only if it is still the same.
-                unconfirmed = sources.readings_of(run).get(run.host) if run.chain["state"] == "cluster" else None
+                unconfirmed = sources.configs_of(run).get(run.host) if run.chain["state"] == "cluster" else None
                 unconfirmed = unconfirmed if unconfirmed and unconfirmed["mode"] == Mode.RAFT else None
                 on_disk = unconfirmed or configure(None)["config"]
             built = build_file_set(run, options, on_disk)

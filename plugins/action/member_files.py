@@ -13,7 +13,6 @@ from ..plugin_utils._run.run import Run
 
 
 class ActionModule(MemberAction):
-    MODULE = "member_files"
     NO_LOG_STATES = ("configured",)
 
     @staticmethod

@@ -8,4 +8,4 @@ from ..plugin_utils._action.member_action import MemberAction
 
 
 class ActionModule(MemberAction):
-    MODULE = "member_firewall"
+    """Adds only the options that identify the member."""

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import time
 import typing as t
 
 from ansible.module_utils.parsing.convert_bool import boolean
@@ -12,7 +13,7 @@ from ansible.plugins.action import ActionBase
 from ..module_utils._system.errors import HaError
 from ..module_utils._types.mode import Mode
 from ..plugin_utils._action.remote import connect, quiet, require_no_log, send
-from ..plugin_utils._config.profile import Reading
+from ..plugin_utils._config.profile import ProfileBuilder
 from ..plugin_utils._run.running_nodes import has_recent_block
 
 _MAX_LAZY_WAIT_S = 120.0
@@ -25,7 +26,7 @@ class ActionModule(ActionBase):
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         arguments = self._task.args
         if not boolean(arguments.get("health", False)):
-            return {**result, **send(self, module_args=arguments, task_vars=task_vars)}
+            return {**result, **self._send(arguments, task_vars)}
         if boolean(arguments.get("config", False)):
             require_no_log(self)
         connect(self)
@@ -42,18 +43,28 @@ class ActionModule(ActionBase):
         waiting = {"grow_by": 1, "grow_timeout": float(arguments.get("grow_timeout", 60)) + lazy_wait_s}
         return {**result, **first, **self._read_health({**arguments, **waiting}, task_vars)}
 
+    def _send(self, arguments: dict[str, t.Any], task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
+        """Run the module, and add the controller's times. Only its clock can order the readings of different hosts."""
+        before = time.time()
+        answer = send(self, module_args=arguments, task_vars=task_vars)
+        if status := answer.get("status"):
+            status["received_at"] = time.time()
+            if clock := status.get("clock"):
+                clock.update(controller_before=before, controller_after=status["received_at"])
+        return answer
+
     def _read_health(self, arguments: dict[str, t.Any], task_vars: dict[str, t.Any] | None) -> dict[str, t.Any]:
         """Run the module, and replace the unit's configuration, which contains secrets, with its masked profile."""
         overrides = {name: str(value) for name, value in (arguments.get("overrides") or {}).items() if value}
         with quiet(self):
-            answer = send(self, module_args={**arguments, "overrides": overrides}, task_vars=task_vars)
+            answer = self._send({**arguments, "overrides": overrides}, task_vars)
         if "status" not in answer:
             return {"failed": True, "msg": answer.get("msg") or "node_status_info failed without a message"}
         status = answer["status"]
         raw = status.pop("raw", None)
         answer["earlier"].pop("raw", None)
         try:
-            status["profile"] = Reading(raw, overrides).profile(None) if raw else None
+            status["profile"] = ProfileBuilder(raw, overrides).profile(None) if raw else None
         except HaError as exc:
             status["reasons"]["raw"] = exc.message
         return {key: value for key, value in answer.items() if key not in ("invocation", "_ansible_no_log")}

@@ -18,7 +18,7 @@ from collections.abc import Sequence
 from ansible.plugins.action import ActionBase
 from ansible.utils.display import Display
 
-from ..module_utils._backup.manifest import BackupError
+from ..module_utils._backup.manifest import NODE_BINARY, BackupError
 from ..module_utils._member.store import yaml_copy_path
 from ..module_utils._node.da_client import DaSettings, describe_node
 from ..module_utils._types.backup import Sync
@@ -29,8 +29,11 @@ from ..plugin_utils._config.secret_files import root_paths, sources
 from ..plugin_utils._findings.typed_command import typed_command
 from ..plugin_utils._output import live
 from ..plugin_utils._restore import gate
-from ..plugin_utils._restore.plan import Restore, build_restore
+from ..plugin_utils._restore.inputs import HostInputs, require_inputs
+from ..plugin_utils._restore.plan import Restore, build_restore, with_jwt
 from ..plugin_utils._restore.source import Source, confirmed_overrides, from_backup, read_home
+from ..plugin_utils._restore.tampering import read_checksum
+from ..plugin_utils._run.host_keys import require_verified
 from ..plugin_utils._run.registered import Result
 from ..plugin_utils._run.run import Run
 
@@ -58,8 +61,12 @@ class ActionModule(ActionBase):
     def _check(self) -> dict[str, t.Any]:
         if self._run.variable("ansible_limit") is not None:
             raise BackupError("--limit is not supported, because a restore checks every host. Run again without it")
+        require_verified(self._run, [self._run.sequencer])
         gate.refuse_other_nodes(self._run)
-        plan = (restore := self._build()).plan
+        source = self._read_source()
+        plan = (restore := build_restore(self._run, source)).plan
+        host: HostInputs = t.cast("t.Any", self._call("inspected", restore))
+        require_inputs(source, restore.missing, host)
         answer, node = self._call("checked", restore), plan.node
         origin = f"the backup of height {plan.height}" if plan.backup_id else "the member's home"
         summary = [
@@ -68,18 +75,25 @@ class ActionModule(ActionBase):
             f"  Home          {node['home']}",
             f"  DA node       {self._run.settings.hide(describe_node(DaSettings(**plan.da)))}",
         ]
+        is_saved = NODE_BINARY in plan.saved_files
         if plan.backup_id:
-            is_verified = self._run.settings.get("evnode_restore_sha256")
-            summary.append(
-                f"  Checksum      {'verified' if is_verified else 'not verified; set evnode_restore_sha256'}"
-            )
-        return {"mode": answer["mode"], "has_binary": answer["has_binary"], "summary": summary}
+            summary.append(f"  Checksum      {'verified' if read_checksum(self._run) else 'not verified'}")
+            summary.append(f"  Binary        from {'the backup' if is_saved else 'evnode_program'}")
+        if plan.client:
+            jwt = ", with a new JWT secret" if restore.missing.jwt else ""
+            origin = f"from the backup{jwt}" if host["installs_client"] else "the one that is installed"
+            summary.append(f"  Execution     {origin}")
+        if answer["chain_file"]:
+            summary.append(f"  Chain file    {answer['chain_file']}")
+        return {"mode": answer["mode"], "needs_upload": not (answer["has_binary"] or is_saved), "summary": summary}
 
     def _copy(self, restore: Restore) -> dict[str, t.Any]:
         return {"changed": self._call("copied", restore)["changed"]}
 
     def _follow(self, restore: Restore) -> dict[str, t.Any]:
         node = restore.plan.node
+        if restore.missing.jwt:
+            restore = with_jwt(restore, base64.b64decode(self._call("generated", restore)["jwt"]))
         arguments = {
             "files": restore.files,
             "root_paths": restore.root_paths,
@@ -119,7 +133,7 @@ class ActionModule(ActionBase):
 
     def _produce(self, restore: Restore) -> dict[str, t.Any]:
         run, height = self._run, 0
-        if run.results.get(Result.RESTORE_CHECKED, run.sequencer)["mode"] != Mode.SINGLE:
+        if run.results.parts(Result.RESTORE_CHECKED, lambda each: each["mode"])[run.sequencer] != Mode.SINGLE:
             sync: Sync = self._call("synced", restore)["sync"]
             gate.require_confirmation(run, sync, restore.signer_address, restore.halt_height)
             height = sync["height"]
@@ -136,14 +150,20 @@ class ActionModule(ActionBase):
         return call(self, "restore", {"state": state, "unit": self._task.args["unit"], **options}, self._variables)
 
     def _build(self) -> Restore:
+        source = self._read_source()
+        restore = build_restore(self._run, source)
+        require_inputs(source, restore.missing)
+        return restore
+
+    def _read_source(self) -> Source:
         run, unit = self._run, self._task.args["unit"]
         path = run.settings.get("evnode_restore_from")
         overrides = confirmed_overrides(run)
         answer = self._call("read", source=path)
         if answer["backup_id"]:
             files = {name: base64.b64decode(content) for name, content in answer["files"].items()}
-            return build_restore(run, from_backup(answer["backup_id"], files, unit, overrides))
-        return build_restore(run, self._read_home(unit, {**overrides, "home": path.rstrip("/")}))
+            return from_backup(answer["backup_id"], files, unit, overrides)
+        return self._read_home(unit, {**overrides, "home": path.rstrip("/")})
 
     def _read_home(self, unit: str, overrides: dict[str, str]) -> Source:
         raw = call(self, "sequencer_info", {"unit": unit, "overrides": overrides}, self._variables)["raw"]

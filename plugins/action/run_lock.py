@@ -4,9 +4,7 @@
 
 from __future__ import annotations
 
-import getpass
 import os
-import socket
 import time
 import typing as t
 
@@ -14,7 +12,7 @@ from ansible.plugins.action import ActionBase
 
 from ..plugin_utils._action import leases
 from ..plugin_utils._action.remote import check_lock, send, send_renewal, target_of
-from ..plugin_utils._run.controller import gone, identity
+from ..plugin_utils._run.controller import find_owner, gone, identity
 
 
 class ActionModule(ActionBase):
@@ -23,13 +21,8 @@ class ActionModule(ActionBase):
     def run(self, tmp: str | None = None, task_vars: dict[str, t.Any] | None = None) -> dict[str, t.Any]:
         result: dict[str, t.Any] = super().run(tmp, task_vars)
         variables = task_vars or {}
-        # In AWX, account and host are those of a container. The AWX user and job identify the run's owner.
-        job = variables.get("awx_job_id")
-        controller = {
-            "id": identity(os.getppid()),
-            "user": str(variables.get("awx_user_name") or getpass.getuser()),
-            "host": f"AWX job {job}" if job else socket.gethostname(),
-        }
+        user, host = find_owner(variables)
+        controller = {"id": identity(os.getppid()), "user": user, "host": host}
         arguments = {**self._task.args, "controller": controller}
         state = arguments.get("state", "present")
         if self._task.check_mode:

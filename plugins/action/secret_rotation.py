@@ -66,8 +66,8 @@ class ActionModule(ActionBase):
 def _key_and_passphrase(run: Run, new_passphrase: bytes) -> tuple[bytes, bytes]:
     """Return the re-encrypted signer.json and the passphrase file. A sequencer that is already rotated keeps both."""
     profile = run.sequencer_profile
-    read = run.results.get(Result.SECRETS_READ, run.sequencer)
+    read = run.results.get(Result.SECRETS_READ, run.sequencer) or {}
     files = {file["path"]: base64.b64decode(file["content"]) for file in read["files"]}
-    key, passphrase = files[profile["signer"]["path"]], files[str(profile["passphrase_file"])]
+    key, passphrase = files[str(profile["signer"]["path"])], files[str(profile["passphrase_file"])]
     is_same = trim(passphrase) == trim(new_passphrase)
     return reencrypt(key, passphrase, new_passphrase), passphrase if is_same else new_passphrase

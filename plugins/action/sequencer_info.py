@@ -11,15 +11,26 @@ import typing as t
 from ansible.plugins.action import ActionBase
 
 from ..module_utils._system.errors import HaError
-from ..module_utils._system.paths import CONFIG_DIR
 from ..module_utils._types.readings import ProbeResult
+from ..module_utils._upgrade.formats import describe_newer
 from ..plugin_utils._action.remote import call, connect, pipelining_problem, require_no_log, secrets_hidden
-from ..plugin_utils._config.profile import Reading
+from ..plugin_utils._config.profile import ProfileBuilder
 from ..plugin_utils._preflight.sequencer_problems import checked_profile
 from ..plugin_utils._run.run import Run
 
 _CONFIGURATION = ("config", "config_error", "material", "material_error")
-_HOST_STATE = ("client_path", "installed", "maintenance", "halt", "write_problem", "member_units", "adoption")
+_HOST_STATE = (
+    "client_path",
+    "installed",
+    "maintenance",
+    "halt",
+    "write_problem",
+    "member_units",
+    "installable",
+    "adoption",
+    "removals",
+    "execution_client",
+)
 
 
 class ActionModule(ActionBase):
@@ -33,7 +44,6 @@ class ActionModule(ActionBase):
             argument_spec={
                 "unit": {"type": "str", "required": True},
                 "overrides": {"type": "dict", "default": {}},
-                "config_dir": {"type": "path", "default": CONFIG_DIR},
                 "judge": {"type": "bool", "default": True},
                 "material": {"type": "bool", "default": False},
                 "config": {"type": "bool", "default": False},
@@ -45,7 +55,7 @@ class ActionModule(ActionBase):
         if problem:
             return {**result, "failed": True, "msg": problem, "unsafe": True}
         overrides = {name: str(value) for name, value in options["overrides"].items() if value not in (None, "")}
-        module_args = {"unit": options["unit"], "config_dir": options["config_dir"], "overrides": overrides}
+        module_args = {"unit": options["unit"], "overrides": overrides}
         if options["config"]:
             require_no_log(self)
             module_args.update({key: options[key] for key in ("config", "setting_types")})
@@ -53,19 +63,22 @@ class ActionModule(ActionBase):
         run = Run(variables)
         with secrets_hidden(run):
             answer = call(self, "sequencer_info", module_args, variables)
+            if "newer_format" in answer:
+                message = describe_newer(run.host, answer["newer_format"])
+                return {**result, "failed": True, "msg": message, "unsafe": True}
             # These facts hold the Python interpreter that was found, so that the next task need not search again.
             raw, result["ansible_facts"] = answer["raw"], answer.get("ansible_facts", {})
-            reading = Reading(raw, overrides)
+            builder = ProfileBuilder(raw, overrides)
             if options["config"]:
-                result.update(_first_configuration(run) or _configuration(answer, reading, options["material"]))
+                result.update(_first_configuration(run) or _configuration(answer, builder, options["material"]))
                 result.update({key: answer.get(key) for key in _HOST_STATE})
             elif options["material"]:
-                return {**result, "changed": False, "material": reading.material()}
+                return {**result, "changed": False, "material": builder.secret_config()}
             probed: ProbeResult | None = {} if options["judge"] else None
             if options["judge"] and (raw["home"] or raw["binary"]):
-                probed = call(self, "sequencer_info", {**module_args, "probe": reading.request()}, variables)["probed"]
+                probed = call(self, "sequencer_info", {**module_args, "probe": builder.request()}, variables)["probed"]
             result.update(
-                changed=False, sequencer=reading.profile(None) if probed is None else checked_profile(reading, probed)
+                changed=False, sequencer=builder.profile(None) if probed is None else checked_profile(builder, probed)
             )
             result["addresses"] = answer.get("addresses") or []
             # Not part of the profile, because most later tasks get the profile as an argument.
@@ -76,14 +89,14 @@ class ActionModule(ActionBase):
 def _first_configuration(run: Run) -> dict[str, t.Any]:
     """Return what this run has already read: a membership change keeps the configuration from before its rollback."""
     earlier = (run.results.discovered.get(run.host) if run.chain else None) or {}
-    return {key: earlier[key] for key in _CONFIGURATION if key in earlier}
+    return {key: value for key, value in earlier.items() if key in _CONFIGURATION}
 
 
-def _configuration(answer: dict[str, t.Any], reading: Reading, with_material: bool) -> dict[str, t.Any]:
+def _configuration(answer: dict[str, t.Any], builder: ProfileBuilder, with_secrets: bool) -> dict[str, t.Any]:
     configuration = {key: answer[key] for key in _CONFIGURATION if key in answer}
-    if with_material:
+    if with_secrets:
         try:
-            configuration["material"] = reading.material()
+            configuration["material"] = builder.secret_config()
         except HaError as exc:
             # Only a stage that needs it fails, so that preflight can report it and a rollback can continue.
             configuration["material_error"] = exc.message

@@ -28,19 +28,20 @@ requirements:
   - Listed in C(callbacks_enabled) of C(ansible.cfg), or in E(ANSIBLE_CALLBACKS_ENABLED).
 """
 
-import getpass
 import json
-import socket
 import typing as t
 from datetime import datetime, timezone
 from pathlib import Path
 
 from ansible import context
+from ansible.parsing.dataloader import DataLoader
 from ansible.plugins.callback import CallbackBase
+from ansible.utils.vars import load_extra_vars
 
 from ..plugin_utils._findings.typed_command import own_command, typed_command
 from ..plugin_utils._output.report import REPORTED, Commands, Decisions, page, report
 from ..plugin_utils._output.stages import Stages, TaskResult
+from ..plugin_utils._run.controller import find_owner
 
 
 class CallbackModule(CallbackBase):
@@ -82,7 +83,7 @@ class CallbackModule(CallbackBase):
             status=typed_command("status"),
             rollback=typed_command("rollback"),
             drill=typed_command("drill"),
-            started_by=f"{getpass.getuser()} on {socket.gethostname()}",
+            started_by=" on ".join(find_owner(load_extra_vars(DataLoader()))),
         )
         ended = f"{datetime.now(timezone.utc):%Y-%m-%d %H:%M:%S} UTC"
         check_mode = bool(context.CLIARGS.get("check"))

@@ -26,6 +26,7 @@ requirements:
 import atexit
 import contextlib
 import os
+import re
 import sys
 import time
 import typing as t
@@ -35,8 +36,8 @@ from ansible.plugins.callback import CallbackBase
 from ansible.plugins.callback.default import CallbackModule as Default
 from ansible.utils.display import Display
 
-from ..module_utils._system.lock import EXPIRY_S
-from ..plugin_utils._findings.typed_command import localize, typed_command, wrap
+from ..module_utils._records.lock import EXPIRY_S
+from ..plugin_utils._findings.typed_command import describe_verbosity, localize, typed_command, wrap
 from ..plugin_utils._output import live as _live
 from ..plugin_utils._output.stages import Stages, TaskResult
 from ..plugin_utils._output.visible import visible, visible_data
@@ -50,6 +51,7 @@ if t.TYPE_CHECKING:
 _NAME = "evnode.sequencer_ha.stages"
 # Part of a warning about every host, which calls for no action. It appears where interpreter_python is not auto_silent.
 _PYTHON_SEARCHED = "using the discovered Python interpreter"
+_FIREWALL_COMMAND = re.compile(r" *(?:sudo )?(?:ufw allow|firewall-cmd) ")
 
 
 @contextlib.contextmanager
@@ -91,7 +93,7 @@ class CallbackModule(CallbackBase):
             # The operator copies a Compose block and the command after it. A line break would change their meaning.
             is_copied = self._is_in_compose_block or line == "services:"
             self._is_in_compose_block = is_copied and not line.startswith("cd ")
-            if 0 < self._columns < len(indent + line) and not is_copied:
+            if 0 < self._columns < len(indent + line) and not is_copied and not _FIREWALL_COMMAND.match(line):
                 further = indent + " " * (len(line) - len(line.lstrip()) + 2)
                 lines = wrap(line, self._columns - 1, indent, further)
             for part in lines:
@@ -170,7 +172,7 @@ class CallbackModule(CallbackBase):
         if failures and self._stages.resumed:
             self._print(f"Block production has resumed. The run ended incomplete after {took}.", C.COLOR_WARN)
         elif failures:
-            self._print(f"FAILED after {took}. Add -v to see every task.", C.COLOR_ERROR)
+            self._print(f"FAILED after {took}. {describe_verbosity()}", C.COLOR_ERROR)
         else:
             rehearsal = " Check mode: nothing was changed." if self._changed != "changed" else ""
             self._print(f"Done after {took}.{rehearsal}", C.COLOR_OK)

@@ -55,6 +55,14 @@ attributes:
       - evnode.sequencer_ha.sequencer_ha
 """
 
+    NODE = r"""
+options:
+  unit:
+    description: Name of the node's systemd unit, without the C(.service) suffix.
+    type: str
+    required: true
+"""
+
     PROFILE = r"""
 options:
   profile:
@@ -77,6 +85,22 @@ options:
     description: ID of this run, which is recorded in the journal.
     type: str
     required: true
+"""
+
+    UNIT = r"""
+options:
+  role:
+    description: V(sequencer) if the host has the original sequencer unit, V(joiner) if the collection creates the unit.
+    type: str
+    choices: [sequencer, joiner]
+    default: joiner
+  environment:
+    description:
+      - All environment variables that the sequencer's unit sets, as C(NAME=value). They are stored in a file that only
+        root can read.
+    type: list
+    elements: str
+    default: []
 """
 
     GUARD = r"""

@@ -20,7 +20,9 @@ options:
       - V(client_parts) lists V(proxy) and V(peers) if they are wanted or installed. V(watch_port) and V(self_repair)
         are the settings in effect.
       - V(block_timeout_s) is how long to wait for a new block. V(in_maintenance) lists the members in maintenance.
+      - V(compose_hosts) are the adopted members on which a run may change the Compose projects of full nodes.
       - V(is_halted) is whether a halt has stopped the chain.
+      - V(has_secrets_choice) is whether the inventory has decided about the secrets in backups.
       - V(rollout_error) is why a rolling restart has stopped, or an empty string.
       - V(binary_test_host) is the member on which a rolling upgrade tests the new binary.
       - V(has_config_inputs) is whether the run has read everything from which the members' configuration is built.

@@ -19,24 +19,25 @@ description:
   - If the unit produces no block, the home directory is moved back and the original process is restarted.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
+  - evnode.sequencer_ha._attributes.node
 attributes:
   diff_mode:
     support: full
 options:
   state:
     description:
+      - V(prepared) changes the Compose projects so that no container loses a connection with the move.
       - V(adopted) runs the sequencer in the systemd unit.
       - V(returned) runs the sequencer the way it ran before it was adopted. This fails if the unit belongs to a
         cluster.
-      - V(connected) starts the forwards for other containers, and waits for the P2P peers from before the last move.
+      - V(composed) disables the moved services in their Compose projects. If the sequencer does not run in the unit, it
+        restores the projects instead.
+      - V(connected) starts the forwards for other containers, tests them, and waits for the P2P peers from before the
+        last move.
       - V(uninstalled) removes the collection's services and accounts from a host that no longer has the unit.
     type: str
     required: true
-    choices: [adopted, returned, connected, uninstalled]
-  unit:
-    description: Name of the systemd unit, without the C(.service) suffix.
-    type: str
-    required: true
+    choices: [prepared, adopted, returned, composed, connected, uninstalled]
   overrides:
     description:
       - Overrides for C(user), the service account of the unit, and C(home), the new path of the home directory.
@@ -50,6 +51,10 @@ options:
     description: The RV(fingerprint) of the approved plan. If set, the module fails if the current plan differs.
     type: str
     default: ""
+  edit_compose:
+    description: Whether to change Compose projects. If V(false), the changes are only returned.
+    type: bool
+    default: true
   plan:
     description: Set by the action plugin. Do not set it yourself. In check mode, the host only validates the plan.
     type: dict
@@ -77,8 +82,8 @@ sentence:
   returned: if O(state=adopted) or O(state=returned)
   type: str
 compose:
-  description: For each Compose project, its file and what to change in it before C(docker compose up) works again.
-  returned: if O(state=adopted) or O(state=returned)
+  description: What the operator has to change in the Compose files before C(docker compose up) works again.
+  returned: if O(state=adopted), O(state=returned) or O(state=composed)
   type: list
   elements: str
 next_step:
@@ -86,14 +91,27 @@ next_step:
   returned: if O(state=adopted) or O(state=returned)
   type: list
   elements: str
+packages:
+  description: The packages that have to be installed first.
+  returned: if O(state=adopted) or O(state=returned)
+  type: list
+  elements: str
+needs_preparation:
+  description: Whether the move needs O(state=prepared) first.
+  returned: if O(state=adopted) or O(state=returned)
+  type: bool
+needs_move:
+  description: Whether the sequencer has to move. If not, any RV(steps) are those of O(state=composed).
+  returned: if O(state=adopted) or O(state=returned)
+  type: bool
 missing_peers:
   description: The P2P peers that have not reconnected.
   returned: if O(state=connected)
   type: list
   elements: dict
 fingerprint:
-  description: Fingerprint of the plan, for use in O(approved_plan).
-  returned: if O(state=adopted) and there is something to do
+  description: Fingerprint of the plan, for use in O(approved_plan). With O(state=prepared), of the remaining plan.
+  returned: if there is something to do
   type: str
 """
 
@@ -102,12 +120,23 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._adopt import move, prepare, read, reconnect, record, unit_files
+from ..module_utils._adopt import (
+    compose_record,
+    container_ports,
+    move,
+    mover_unit,
+    prepare,
+    read,
+    reconnect,
+    record,
+    unit_files,
+)
 from ..module_utils._member.mode import ABSENT, current
 from ..module_utils._operations.uninstall import uninstall_without_unit
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
 from ..module_utils._system.playbook import playbook_command
+from ..module_utils._system.process import run as run_command
 
 _UNFINISHED = (record.ADOPTING, record.RETURNING)
 
@@ -117,13 +146,13 @@ def _move(params: dict[str, t.Any]) -> dict[str, t.Any]:
     directory = record.record_directory(STATE_DIR, params["unit"])
     adoption = record.load(directory)
     if adoption and adoption.phase in _UNFINISHED:
-        move.resume(adoption)
+        mover_unit.start(params["unit"], run=run_command)
     elif params["state"] == "adopted":
         plan = _build_plan(params)
         with unit_files.claim(directory, prepare.written_paths(plan)):
             adoption = reconnect.with_peers(prepare.prepare(plan, directory), in_units=False)
             move.record(directory, adoption)
-        move.resume(adoption)
+        mover_unit.start(params["unit"], run=run_command)
     else:
         adoption = reconnect.with_peers(_prepare_undo(params["unit"], adoption, params["plan"]["run"]), in_units=True)
         move.begin(directory, adoption)
@@ -149,6 +178,9 @@ def _connect(unit: str, *, check: bool) -> dict[str, t.Any]:
     if adoption is None or adoption.phase in _UNFINISHED:
         return {"changed": False, "steps": [], "missing_peers": []}
     steps = reconnect.repair_forwards(directory, adoption, check=check)
+    if adoption.phase == record.ADOPTED and not (check and steps):
+        connections = compose_record.read_changes(directory).connections
+        container_ports.require_admitted(connections, is_listening=True, run=run_command)
     missing = [] if check else reconnect.wait_for_peers(directory)
     return {"changed": bool(steps), "steps": steps, "missing_peers": missing, "phase": adoption.phase}
 
@@ -171,11 +203,16 @@ def _prepare_undo(unit: str, adoption: record.Adoption | None, run: str) -> reco
 def main() -> None:
     module = AnsibleModule(
         argument_spec={
-            "state": {"type": "str", "required": True, "choices": ["adopted", "returned", "connected", "uninstalled"]},
+            "state": {
+                "type": "str",
+                "required": True,
+                "choices": ["prepared", "adopted", "returned", "composed", "connected", "uninstalled"],
+            },
             "unit": {"type": "str", "required": True},
             "overrides": {"type": "dict", "default": {}},
             "timeout": {"type": "float", "default": 60.0},
             "approved_plan": {"type": "str", "default": ""},
+            "edit_compose": {"type": "bool", "default": True},
             "plan": {"type": "dict"},
             "variables": {"type": "dict", "default": {}, "no_log": True},
         },
@@ -189,7 +226,9 @@ def main() -> None:
             steps = uninstall_without_unit(unit, check=module.check_mode)
             module.exit_json(changed=bool(steps), steps=steps)
         if module.params["plan"] is None:
-            module.exit_json(changed=False, facts=read.read(unit, with_node=state == "adopted"))
+            with_node, edits_compose = state in ("prepared", "adopted"), module.params["edit_compose"]
+            facts = read.read_with_projects(unit, with_node=with_node, edits_compose=edits_compose)
+            module.exit_json(changed=False, facts=facts)
         if module.check_mode:
             _check(module.params)
             module.exit_json(changed=True)

@@ -31,12 +31,13 @@ options:
     description:
       - V(estimated) changes nothing, and fails if the disk space or the stop limit would not suffice.
       - V(copied) copies the live data, V(checkpoint) stops the node to copy the changes, and V(finished) adds the
-        configuration, the manifest and the checksums.
+        configuration, the manifest and the checksums. Before that, the action plugin adds the binaries with
+        V(software), which returns secrets.
       - On a leader that needs the follower for its quorum, V(drained) closes the client ports, and V(reopened) opens
         them again. A timer does that a minute after the stop limit.
     type: str
     required: true
-    choices: [estimated, copied, checkpoint, finished, drained, reopened]
+    choices: [estimated, copied, checkpoint, software, finished, drained, reopened]
   directory:
     description: The directory in which the backup gets a subdirectory.
     type: path
@@ -45,6 +46,10 @@ options:
     description: ID of the run. Set by the action plugin.
     type: str
     required: true
+  address:
+    description: The member's address. Set by the action plugin.
+    type: str
+    default: ""
   timeout:
     description: Timeout in seconds for each copy. V(0) selects the maximum of eleven days.
     type: int
@@ -55,13 +60,11 @@ options:
   halted_block:
     description: The last block of a halted member. V(copied) then makes a consistent copy, which needs no checkpoint.
     type: dict
-    version_added: 1.3.0
   intake_ports:
     description: TCP ports for client traffic. If the list is empty, the ports of the node's own process are used.
     type: list
     elements: int
     default: []
-    version_added: 1.3.0
   manifest:
     description: The member's description for the manifest. Set by the action plugin.
     type: dict
@@ -101,9 +104,10 @@ sha256:
   returned: if O(state=finished)
   type: str
 summary:
-  description: Where the backup is, and whether it contains secrets.
+  description: Where the backup is, and what it lacks.
   returned: if O(state=finished)
-  type: str
+  type: list
+  elements: str
 """
 
 import base64
@@ -112,7 +116,7 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._backup import create
 from ..module_utils._backup.leader import drain_leader
-from ..module_utils._member.drain import end_drain
+from ..module_utils._drain.drain import end_drain
 from ..module_utils._member.member import Client, Member
 from ..module_utils._system.errors import HaError
 from ..module_utils._types.copy_stop import StopPolicy, default_limit_s
@@ -127,12 +131,13 @@ def main() -> None:
             "state": {
                 "type": "str",
                 "required": True,
-                "choices": ["estimated", "copied", "checkpoint", "finished", "drained", "reopened"],
+                "choices": ["estimated", "copied", "checkpoint", "software", "finished", "drained", "reopened"],
             },
             "profile": {"type": "dict", "required": True},
             "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
             "directory": {"type": "path", "required": True},
             "run": {"type": "str", "required": True},
+            "address": {"type": "str", "default": ""},
             "timeout": {"type": "int", "default": 0},
             "stop": {"type": "dict"},
             "halted_block": {"type": "dict"},
@@ -145,7 +150,7 @@ def main() -> None:
     params = module.params
     client = Client(**params["client"]) if params["client"] else None
     timeout = min(params["timeout"] or _MAX_TIMEOUT_S, _MAX_TIMEOUT_S)
-    job = create.Backup(params["profile"], client, params["directory"], params["run"], timeout)
+    job = create.Backup(params["profile"], client, params["directory"], params["run"], timeout, params["address"])
     stop = StopPolicy(**params["stop"]) if params["stop"] else StopPolicy(default_limit_s(has_client=bool(client)))
     try:
         if params["state"] == "estimated":
@@ -158,12 +163,14 @@ def main() -> None:
         elif params["state"] == "copied" and params["halted_block"]:
             create.copy_halted(job, params["halted_block"], check=module.check_mode)
         elif params["state"] == "copied":
-            if not params["stop"]:  # a caller that predates the state "estimated"
-                create.check_feasible(job, stop)
             if not module.check_mode:
                 create.copy_live(job)
         elif params["state"] == "checkpoint" and not module.check_mode:
             module.exit_json(changed=True, seconds=create.add_checkpoint(job, stop))
+        elif params["state"] == "software" and not module.check_mode:
+            if not module.no_log:
+                module.fail_json(msg="This task returns secrets, so it requires no_log: true. Add that to the task.")
+            module.exit_json(changed=True, **create.add_software(job)._asdict())
         elif not module.check_mode:
             files = {name: base64.b64decode(content) for name, content in params["files"].items()}
             module.exit_json(changed=True, **create.finish(job, params["manifest"], files))

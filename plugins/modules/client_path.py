@@ -15,21 +15,19 @@ description:
     and from the results of O(state=read) on all members.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
-attributes:
-  diff_mode:
-    support: none
 options:
   state:
     description:
       - V(read) returns the host's client ports and its execution client's enode. V(probed) connects to those ports of
         the other members. V(inspected) returns what the other states would change. These three change nothing.
       - V(peered) writes or removes the peers of the execution client. On a member, they apply after its next restart.
+      - V(admin_removed) removes the C(admin) API from the unit of an installed or adopted execution client.
       - V(leader_served) installs the watch service for C(/leader). It triggers no election until the cluster is final.
       - V(ports_closed) makes a host without a proxy refuse clients. V(proxy_opened) hands those ports to its proxy.
       - V(proxy_keyed) creates the key with which the proxy reaches the leader's loopback ports. It stays on the host.
       - V(proxy_started) starts or reloads the proxy. V(proxy_tested) fails unless it reaches every running member.
       - V(proxy_switched) hands the client ports to the proxy, or removes a proxy that is no longer wanted.
-      - V(proxy_rekeyed) replaces a key of version 1.2.0 with the one that V(proxy_keyed) has prepared.
+      - V(proxy_rekeyed) replaces a disclosed key with the one that V(proxy_keyed) has prepared.
     type: str
     required: true
     choices:
@@ -37,6 +35,7 @@ options:
       - probed
       - inspected
       - peered
+      - admin_removed
       - leader_served
       - ports_closed
       - proxy_keyed
@@ -50,7 +49,7 @@ options:
     type: dict
     required: true
   request:
-    description: The proxy and the peers that this host should have, in an internal format.
+    description: The proxy, its rendered files and the peers that this host should have, in an internal format.
     type: dict
     required: true
 """

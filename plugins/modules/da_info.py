@@ -52,7 +52,6 @@ options:
   inclusion_timeout:
     description: Wait up to this many seconds until that node's DA-included height has reached its submitted height.
     type: float
-    version_added: 1.5.0
 """
 
 EXAMPLES = r"""
@@ -103,7 +102,6 @@ inclusion:
   description: The submitted C(height) that was waited for, and whether the wait is C(done).
   returned: if O(inclusion_timeout) is set and the node responds
   type: dict
-  version_added: 1.5.0
 """
 
 import base64

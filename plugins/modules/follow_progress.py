@@ -12,6 +12,7 @@ short_description: Wait for a follower to sync to the chain tip, and print its p
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - Polls the follower's height with M(evnode.sequencer_ha.node_status_info), and prints the height, the target, the
     sync rate in blocks per second and the estimated time remaining.
   - Because the chain keeps growing, the target advances to the latest header that the follower knows. The follower is
@@ -52,7 +53,6 @@ options:
       - If the follower has already pruned the block at O(target_height), O(target_hash) is not compared.
     type: bool
     default: false
-    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -76,7 +76,6 @@ unlinked_blocks:
   description: Header digests, by height, of the follower's blocks that are not the parent of its next block.
   returned: success, if O(new_member=true)
   type: dict
-  version_added: 1.1.0
 seconds:
   description: Elapsed time in seconds.
   returned: success

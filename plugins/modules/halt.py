@@ -14,9 +14,6 @@ description:
   - This module is internal to the collection. It checks no quorum, and never starts a node.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
-attributes:
-  diff_mode:
-    support: none
 options:
   state:
     description:
@@ -60,7 +57,6 @@ options:
     description: The height of each one's block store.
     type: dict
     default: {}
-    version_added: 1.3.0
   program:
     description: Path of the new node binary, in a directory that only root can modify. The file is removed.
     type: path
@@ -111,13 +107,8 @@ from ..module_utils._operations import halt
 from ..module_utils._operations.software import read_checksums
 from ..module_utils._system.errors import HaError
 
-_STEPS = {
-    "drained": halt.drain,
-    "upgraded": halt.upgrade,
-    "upgrade_kept": halt.keep_upgrade,
-    "absent": halt.lift,
-    "forgotten": halt.forget,
-}
+_STEPS = {"drained": halt.drain, "absent": halt.lift, "forgotten": halt.forget}
+_UPGRADE_STEPS = {"upgraded": halt.upgrade, "upgrade_kept": halt.keep_upgrade}
 
 
 def _run_step(params: t.Mapping[str, t.Any], check: bool) -> dict[str, t.Any]:
@@ -127,8 +118,6 @@ def _run_step(params: t.Mapping[str, t.Any], check: bool) -> dict[str, t.Any]:
         params["name"],
         client=Client(params["client_unit"], "") if params["client_unit"] else None,
         intake_ports=params["intake_ports"],
-        program=params["program"],
-        program_sha256=params["program_sha256"],
     )
     if params["state"] == "inspected":
         return {
@@ -146,6 +135,8 @@ def _run_step(params: t.Mapping[str, t.Any], check: bool) -> dict[str, t.Any]:
         return {"changed": halt.record(member, params["stopped"], params["height"], params["stored_heights"], check)}
     if params["state"] == "blocked":
         return {"changed": halt.block(member, check), "halt": read_halt(member.unit)}
+    if step := _UPGRADE_STEPS.get(params["state"]):
+        return {"changed": step(member, params["program"], params["program_sha256"], check)}
     return {"changed": _STEPS[params["state"]](member, check)}
 
 
@@ -155,7 +146,7 @@ def main() -> None:
             "state": {
                 "type": "str",
                 "required": True,
-                "choices": [*_STEPS, "blocked", "inspected", "stopped", "recorded", "resuming"],
+                "choices": [*_STEPS, *_UPGRADE_STEPS, "blocked", "inspected", "stopped", "recorded", "resuming"],
             },
             "profile": {"type": "dict", "required": True},
             "name": {"type": "str", "required": True},

@@ -20,7 +20,7 @@ description:
     continues in its previous mode. After the commit, it only continues in the new mode.
   - See C(docs/design/handover.md) in the collection for the states and messages of the protocol.
 notes:
-  - The task only fails if the handover could not be started. Check RV(receipt) for the outcome.
+  - A committed handover does not prove that a quorum has the next block. Check RV(receipt) for that.
   - If called again with the same O(run), the module finds the existing handover or its receipt, and does not start a
     new one.
 extends_documentation_fragment:
@@ -101,6 +101,10 @@ options:
     description: Timeout in seconds for the first block after the handover to reach this member's block store.
     type: float
     required: true
+  require_commit:
+    description: Whether the task fails if the handover was aborted, or this host has not learned its outcome.
+    type: bool
+    default: true
 """
 
 EXAMPLES = r"""
@@ -177,7 +181,7 @@ receipt:
       their transactions are first written to the file C(saved_to), and C(save_error) is why some were not.
     - C(parts) contains the duration of each phase in seconds. C(started_at) is the start time of the node's process, as
       a Unix timestamp.
-  returned: success
+  returned: once the handover has started
   type: dict
 """
 
@@ -188,16 +192,17 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._drain.drain import with_proxy_ports
 from ..module_utils._execution_client.reth_unit import read_reth
-from ..module_utils._facts.discovery import fingerprints
+from ..module_utils._facts.node_files import fingerprints
 from ..module_utils._handover import launch
 from ..module_utils._handover.settings import Settings
-from ..module_utils._member.client_peers import read_peers
-from ..module_utils._member.client_proxy import has_local_filters
-from ..module_utils._member.drain import MAX_HANDOVER_INTERVAL_S, with_proxy_ports
 from ..module_utils._member.member import profile_of
-from ..module_utils._member.store import member_path
+from ..module_utils._member.store import member_path, sibling_path
 from ..module_utils._node.client_flags import REBUILD_BLOCK_FLAG
+from ..module_utils._node.host_address import is_wildcard, wildcard_for
+from ..module_utils._proxy.client_peers import read_peers
+from ..module_utils._proxy.client_proxy import has_local_filters
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.host_port import join_address, split_address
 
@@ -213,6 +218,7 @@ SPEC: dict[str, dict[str, t.Any]] = {
     "planned": {"type": "bool", "default": False},
     "client_unit": {"type": "str", "default": ""},
     "floor": {"type": "int", "default": 0},
+    "require_commit": {"type": "bool", "default": True},
     "profile": {"type": "dict", "required": True},
     "raft_dir": {"type": "path", "required": True},
     "cluster": {"type": "int", "required": True},
@@ -233,13 +239,12 @@ def build_settings(params: dict[str, t.Any]) -> Settings:
         )
     if len(params["key"]) < 32:
         raise HaError("The one-time key is too short: it must have at least 32 characters")
-    # A slow chain takes longer to produce the last block, and a lazy chain may have no transactions for it.
+    # A slow chain takes longer for the drain and the last block, and a lazy chain may have no transactions for that.
     idle = max(0.0, node["longest_interval_s"] - node["block_time_s"])
-    settings["limits"] = {"freeze": 30 + 3 * node["block_time_s"] + node["scrape_interval_s"] + idle}
+    settings["limits"] = {"freeze": 28 + 5 * node["block_time_s"] + node["scrape_interval_s"] + idle}
     settings.update(lazy=idle > 0, intake_required=bool(settings["intake_ports"]))
-    settings["intake_ports"] = settings["intake_ports"] or node["client_ports"]
-    if node["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S:
-        settings["intake_ports"] = with_proxy_ports(node["unit"], settings["intake_ports"], stops_client=False)
+    ports = settings["intake_ports"] or node["client_ports"]
+    settings["intake_ports"] = with_proxy_ports(node["unit"], ports, stops_client=False)
     if params["to"] == "single":
         # Every node restarts before members agree, so allow the time that a node may take to become healthy.
         settings["limits"]["agree"] = params["health"]
@@ -252,7 +257,7 @@ def build_settings(params: dict[str, t.Any]) -> Settings:
         raft_address=members[params["member"]]["raft_address"],
         unit=node["unit"],
         rpc_address=node["rpc_address"],
-        store_paths=[node["db_path"], member_path(node["db_path"])],
+        store_paths=[node["db_path"], member_path(node["db_path"]), sibling_path(node["db_path"])],
         listen=listen_addresses(node, of_sequencer=of_sequencer, of_member=members[params["member"]]["address"]),
         execution_rpc=(node["execution"] or {}).get("eth_url") or "",
         scrape_interval=node["scrape_interval_s"],
@@ -279,7 +284,7 @@ def listen_addresses(node: dict[str, t.Any], *, of_sequencer: str, of_member: st
     host, port = split_address(rpc)
     endpoints = [({"": "0.0.0.0", "localhost": "127.0.0.1"}.get(host, host), port)]
     if tcp := re.match(r"/\w+/([^/]+)/tcp/(\d+)", p2p):
-        endpoints.append((tcp[1], tcp[2]))
+        endpoints.append((wildcard_for(of_member) if is_wildcard(tcp[1]) else tcp[1], tcp[2]))
     addresses = []
     for host, port in endpoints:
         with contextlib.suppress(ValueError):  # a host name, which only the node resolves
@@ -294,7 +299,11 @@ def main() -> None:
     try:
         settings = build_settings(dict(module.params))
         started = launch.start(settings, module.params["key"])
-        module.exit_json(changed=started, receipt=launch.follow(settings))
+        receipt = launch.follow(settings)
+        if module.params["require_commit"] and receipt["outcome"] != "committed":
+            found = "was aborted" if receipt["outcome"] == "aborted" else "has no outcome on this host yet"
+            module.fail_json(msg=f"The handover {found}: {receipt['reason']}", changed=started, receipt=receipt)
+        module.exit_json(changed=started, receipt=receipt)
     except HaError as exc:
         module.fail_json(msg=exc.message)
 

@@ -14,7 +14,7 @@ author: The evnode.sequencer_ha authors (@evnode)
 description:
   - This module is internal to the collection.
   - Returns facts about a current or future member, including its addresses, systemd, the chain in the node's home
-    directory, the contents of the Raft directory, ports, free disk space and the clock.
+    directory, the contents of the Raft directory, ports, the firewall, free disk space and the clock.
   - The controller records its own time before and after the call, so C(clock) in RV(host) gives bounds for the clock
     offset between the host and the controller.
   - Some tests create temporary symlinks and a network namespace, which are removed before the module returns.
@@ -49,12 +49,10 @@ options:
     default: []
   copy_ports:
     description:
-      - TCP ports from which new members will copy this host's block store. V(0) selects an unused port, and
-        C(copy_ports) in RV(host) lists the result.
+      - TCP ports from which new members will copy this host's block store.
     type: list
     elements: int
     default: []
-    version_added: 1.1.0
   client_unit:
     description: The systemd unit of the execution client if its data will be copied, otherwise empty.
     type: str
@@ -73,7 +71,6 @@ options:
       - Whether to test the node's binary in a sandbox, unless this host has already run it in a cluster.
     type: bool
     default: false
-    version_added: 1.3.0
   arguments:
     description:
       - The sequencer's command line, as returned in C(material.arguments) by M(evnode.sequencer_ha.sequencer_info).
@@ -108,33 +105,26 @@ import base64
 import contextlib
 import json
 import platform
-import socket
 import time
 import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._binary_test.binary_test import start_test
 from ..module_utils._execution_client.reth_unit import read_reth
 from ..module_utils._facts.host import HostQuery, collect
 from ..module_utils._facts.kernel import can_destroy_sockets
 from ..module_utils._facts.port import find_probe_ports
 from ..module_utils._member.binary_history import read_recorded
-from ..module_utils._member.binary_test import start_test
 from ..module_utils._node.flags import execution_url
 from ..module_utils._node.kms import Key, check_access
 from ..module_utils._node.rpc import NodeClient, RpcError
 from ..module_utils._node.signer import try_signer
 from ..module_utils._system.errors import HaError, python_problem
+from ..module_utils._system.host_firewall import find_firewall
 from ..module_utils._system.paths import STATE_DIR
 from ..module_utils._system.systemd import isolated_network
 from ..module_utils._system.trusted_path import join
-
-
-def _unused_port() -> int:
-    """Return a port from the range in which the copy picks one if evnode_copy_port is 0."""
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return int(probe.getsockname()[1])
 
 
 def _build_query(params: dict[str, t.Any]) -> HostQuery:
@@ -169,6 +159,7 @@ def _inspect(params: dict[str, t.Any]) -> dict[str, t.Any]:
         host["listening"][port] = False
         host["listeners"].pop(port, None)
     host["kernel"]["socket_destroy"] = can_destroy_sockets()
+    host["firewall"] = find_firewall()
     if params["role"] and host["tools"]["ip"]:
         host["isolation_problem"] = _isolation_problem()
     if params["role"] == "sequencer" and node.get("rpc_address"):
@@ -180,7 +171,7 @@ def _inspect(params: dict[str, t.Any]) -> dict[str, t.Any]:
         host["kms"] = check_access(Key(**node["signer"]["kms"]), node["user"])
     if engine_url := (node.get("execution") or {}).get("engine_url"):
         host["reth"] = read_reth(params["execution_service"], engine_url)
-    host["copy_ports"] = [port or _unused_port() for port in params["copy_ports"]]
+    host["copy_ports"] = params["copy_ports"]
     return host
 
 

@@ -14,14 +14,8 @@ description:
   - This module is internal to the collection. It checks no quorum, and never starts a node.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
-attributes:
-  diff_mode:
-    support: none
+  - evnode.sequencer_ha._attributes.node
 options:
-  unit:
-    description: Name of the node's systemd unit, without the C(.service) suffix.
-    type: str
-    required: true
   name:
     description: Name of this host. If it is in O(members), its node is stopped, and stays stopped after a reboot.
     type: str

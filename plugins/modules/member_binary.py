@@ -42,7 +42,6 @@ options:
     description: SHA-256 checksum of the execution client's new binary.
     type: str
     default: ""
-    version_added: 1.5.0
   program:
     description: Path of a new node binary, in a directory that only root can modify.
     type: path
@@ -95,9 +94,8 @@ has_run:
 
 from ansible.module_utils.basic import AnsibleModule
 
-from ..module_utils._member.member import Client
 from ..module_utils._operations.binary_states import STATES
-from ..module_utils._operations.state_module import MEMBER_SPEC, run_state
+from ..module_utils._operations.state_module import CLIENT_OPTION, MEMBER_SPEC, run_state
 
 
 def main() -> None:
@@ -107,7 +105,7 @@ def main() -> None:
             "state": {"type": "str", "required": True, "choices": list(STATES)},
             "program": {"type": "path"},
             "program_sha256": {"type": "str", "default": ""},
-            "client": {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}},
+            "client": CLIENT_OPTION,
             "client_sha256": {"type": "str", "default": ""},
             "application_flags": {"type": "str", "no_log": True},
             "allow_unguarded": {"type": "bool", "default": False},

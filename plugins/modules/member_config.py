@@ -64,12 +64,10 @@ options:
         timeouts still follow from the running nodes.
     type: bool
     default: false
-    version_added: 1.1.0
   da_start_height:
     description: If not V(0), the value of C(da.start_height), whatever the inventory has.
     type: int
     default: 0
-    version_added: 1.1.0
   keep_time:
     description:
       - Whether to preserve the modification time of the files. Use this if the change does not require a restart of the

@@ -41,6 +41,10 @@ options:
         O(state=firewall_extended).
     type: dict
     default: {}
+  must_restrict:
+    description: Whether O(state=firewall_installed) fails instead of warning, if the port stays open to other hosts.
+    type: bool
+    default: false
 """
 
 EXAMPLES = r"""
@@ -93,6 +97,7 @@ def main() -> None:
             **MEMBER_SPEC,
             "state": {"type": "str", "required": True, "choices": list(STATES)},
             "addresses": {"type": "dict", "default": {}},
+            "must_restrict": {"type": "bool", "default": False},
         },
         supports_check_mode=True,
     )

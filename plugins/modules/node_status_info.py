@@ -12,29 +12,15 @@ short_description: Query a node for its height, block hash, role and peers
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - Queries the node that runs in a systemd unit on this host, and its execution client. Their addresses are detected
     automatically.
   - The module does not fail if the node does not respond. Values that could not be read are V(null), and C(reasons) in
     RV(status) explains why. A cluster member does not respond at all until it knows a leader.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
+  - evnode.sequencer_ha._attributes.node
 options:
-  unit:
-    description: Name of the node's systemd unit, without the C(.service) suffix. Required unless O(rpc_address) is set.
-    type: str
-  rpc_address:
-    description: RPC address of the node, as C(host:port). Use this for a node that does not run in a unit on this host.
-    type: str
-  raft_address:
-    description: Raft address of the node, as C(host:port). Used with O(rpc_address).
-    type: str
-  execution_rpc:
-    description: URL of the node's execution client. Used with O(rpc_address).
-    type: str
-  timeout:
-    description: Timeout in seconds for a response from the node.
-    type: float
-    default: 2.0
   heights:
     description: Heights of the blocks whose headers and hashes are returned.
     type: list
@@ -56,7 +42,6 @@ options:
     description: Whether to query the node's Raft role. This query makes a node without Raft log a stack trace.
     type: bool
     default: true
-    version_added: 1.1.0
   block_source:
     description:
       - Whether to return C(status.block_source), which is read from the journal of O(unit). It is V(p2p), V(da) or
@@ -64,51 +49,44 @@ options:
         V(null) if the log does not show it.
     type: bool
     default: false
-    version_added: 1.1.0
   protections:
     description:
       - Whether to check the Raft firewall, the block store symlink and the cleanup of dead connections on a cluster
         member.
     type: bool
     default: false
-    version_added: 1.1.0
   da:
     description: Whether to read the node's DA heights, and to test a cluster member's access to its DA node.
     type: bool
     default: false
-    version_added: 1.1.0
   health:
     description:
       - Whether to also read the configuration of O(unit), which the health of the chain depends on.
       - O(grow_by) is then ignored. The module waits for one block, and only if the newest one is overdue.
     type: bool
     default: false
-    version_added: 1.1.0
   reach:
-    description: Whether to test the other members' ports, and this member's proxy and application, as O(health) does.
+    description:
+      - Whether to test the other members' ports, this member's proxy and application, and whether the member would
+        start again, as O(health) does.
     type: bool
     default: false
-    version_added: 1.3.0
   client_unit:
     description: With O(health), the execution client's unit without C(.service), to check it for a pending restart.
     type: str
-    version_added: 1.5.0
   details:
     description: With O(health), whether to also read the version of the running binary.
     type: bool
     default: false
-    version_added: 1.1.0
   overrides:
     description: With O(health), see O(evnode.sequencer_ha.sequencer_info#module:overrides).
     type: dict
     default: {}
-    version_added: 1.1.0
   store_timeout:
     description:
       - If set, the Raft log of the member in O(unit) is read first. The module then waits up to this many seconds for
         the node to store the highest block of that log.
     type: float
-    version_added: 1.1.0
   grow_by:
     description:
       - Number of new blocks to wait for before RV(status) is read, counted from the height at the first poll. A node
@@ -120,7 +98,6 @@ options:
     type: list
     elements: dict
     default: []
-    version_added: 1.1.0
   grow_timeout:
     description: Timeout in seconds for O(grow_by). When it expires, RV(status) contains the last status that was read.
     type: float
@@ -131,19 +108,16 @@ options:
         task needs C(no_log). Needs O(health).
     type: bool
     default: false
-    version_added: 1.1.0
   setting_types:
     description: With O(config), whether to also list the settings in the C(--help) output of the binary.
     type: bool
     default: false
-    version_added: 1.1.0
   proxy_ports:
     description:
       - With O(config), whether a member without a client proxy also returns the ports that one could intercept, in an
         internal format. This sends an C(OPTIONS) request to the node's application.
     type: bool
     default: false
-    version_added: 1.3.0
 """
 
 EXAMPLES = r"""
@@ -206,7 +180,7 @@ status:
       C(access), see RV(evnode.sequencer_ha.da_info#module:access).
     - If O(protections=true), C(missing_protections) lists the protections that are not in effect. Each has
       C(protection) (V(raft-firewall), V(raft-accounts), V(store-link), V(dead-connections), V(guard),
-      V(guard-raft-log), V(guard-margin), V(store-flush), V(service-duties)
+      V(guard-raft-log), V(guard-margin), V(store-flush), V(drain), V(records), V(service-duties)
       or V(watch)), C(reason), C(remedy) and C(command), the playbook that the remedy asks to run, or V(null).
     - If O(details=true), C(services) has the version of each of the collection's services that runs on a member.
     - If O(health=true), C(profile) is the same as RV(evnode.sequencer_ha.sequencer_info#module:sequencer). If
@@ -214,36 +188,38 @@ status:
     - C(execution) has C(height) and C(hash) of the execution client's latest block, C(hashes) for the requested
       heights, and C(syncing) (whether the client is syncing from its peers instead of being driven by the node).
     - C(reach) has the C(failed) connections to other members, and the C(silent_ports) of this member's application.
+      C(links) has C(rtt_ms) and C(drops_large_packets) for the path to each other member.
+    - With O(health) or O(reach), C(next_start) has the C(problems) for which a running member would not start again,
+      and its C(disabled) units. C(flush_s) is the duration of the node's flushes if they are slow.
   returned: always
   type: dict
 """
 
-import json
+import time
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._facts.clock import is_clock_synchronized
 from ..module_utils._facts.config import try_read
 from ..module_utils._facts.installed import read_installed_settings
 from ..module_utils._facts.port import find_unresponsive
 from ..module_utils._facts.proxy_ports import list_proxy_ports
 from ..module_utils._facts.status import StatusQuery, wait_for_blocks
+from ..module_utils._member.receipt import read_receipt
 from ..module_utils._node.block_log import block_source
 from ..module_utils._system.errors import HaError
-from ..module_utils._system.files import read_bytes
-from ..module_utils._system.paths import RECEIPT, STATE_DIR
+from ..module_utils._system.paths import STATE_DIR
 from ..module_utils._system.trusted_path import join
 from ..module_utils._types.mode import Mode
+from ..module_utils._upgrade.formats import refuse_newer
 
 
 def main() -> None:
+    began = time.time()
     module = AnsibleModule(
         argument_spec={
-            "unit": {"type": "str"},
-            "rpc_address": {"type": "str"},
-            "raft_address": {"type": "str"},
-            "execution_rpc": {"type": "str"},
+            "unit": {"type": "str", "required": True},
             "client_unit": {"type": "str"},
-            "timeout": {"type": "float", "default": 2.0},
             "heights": {"type": "list", "elements": "int", "default": []},
             "newest": {"type": "int", "default": 0},
             "compare": {"type": "int", "default": 0},
@@ -263,16 +239,14 @@ def main() -> None:
             "setting_types": {"type": "bool", "default": False},
             "proxy_ports": {"type": "bool", "default": False},
         },
-        required_one_of=[("unit", "rpc_address")],
-        required_by={"store_timeout": "unit"},
         supports_check_mode=True,
     )
     unit, heights, newest = (module.params[name] for name in ("unit", "heights", "newest"))
     try:
-        receipt = json.loads((unit and read_bytes(join(STATE_DIR, unit, RECEIPT))) or b"{}")
+        refuse_newer(unit)
+        receipt = read_receipt(join(STATE_DIR, unit))
         last = receipt.get("n")
         handover_heights = [last, last + 1] if last and newest and not module.params["health"] else []
-        connection = {name: module.params[name] for name in ("rpc_address", "raft_address", "execution_rpc", "timeout")}
         query = StatusQuery(
             unit=unit,
             heights=[*heights, *handover_heights],
@@ -287,11 +261,15 @@ def main() -> None:
             store_timeout=module.params["store_timeout"],
             client_unit=module.params["client_unit"],
             overrides=module.params["overrides"],
-            **connection,
         )
         unresponsive = find_unresponsive(module.params["endpoints"])
         earlier, status = wait_for_blocks(query, module.params["grow_by"], module.params["grow_timeout"])
-        if unit and module.params["block_source"]:
+        if status.get("client_software"):
+            # Only a health check needs these imports, which take a sixth of a plain call.
+            from ..module_utils._execution_client.software import add_loaded_software
+
+            add_loaded_software(unit, status)
+        if module.params["block_source"]:
             status["block_source"] = block_source(unit)
     except HaError as exc:
         module.fail_json(msg=exc.message)
@@ -301,6 +279,8 @@ def main() -> None:
         config["installed"] = installed = read_installed_settings(unit)
         if module.params["proxy_ports"] and not installed["client_proxy"] and status["height"] is not None:
             config["proxy_ports"] = list_proxy_ports(unit, status["p2p_address"])
+    if (query.health or query.reach) and status["mode"] == Mode.RAFT:
+        status["clock"] = {"synchronized": is_clock_synchronized(), "began": began, "ended": time.time()}
     module.exit_json(
         changed=False, status=status, earlier=earlier, receipt=receipt, hanging=unresponsive or "", **config
     )

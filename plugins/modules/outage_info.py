@@ -13,13 +13,8 @@ version_added: 1.1.0
 author: The evnode.sequencer_ha authors (@evnode)
 description: This module is internal to the collection. It reads the state of a member and changes nothing.
 extends_documentation_fragment:
-  - evnode.sequencer_ha._attributes
   - evnode.sequencer_ha._attributes.info
-options:
-  unit:
-    description: Name of the node's systemd unit, without the C(.service) suffix.
-    type: str
-    required: true
+  - evnode.sequencer_ha._attributes.node
 """
 
 EXAMPLES = r"""
@@ -41,6 +36,9 @@ report:
     runs:
       description: Whether the node's unit is active.
       type: bool
+    refusal:
+      description: Why the unit does not start a stopped node. V(null) if it would.
+      type: dict
     cluster:
       description: The number of the latest cluster that this host has been a member of.
       type: int

@@ -16,27 +16,24 @@ description:
   - The action plugin reads the backup and the settings, and builds the node's configuration on the controller.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
+  - evnode.sequencer_ha._attributes.node
 attributes:
   check_mode:
     support: partial
     details:
-      - Only V(surveyed), V(read) and V(checked) run.
-  idempotent:
-    support: full
+      - Only V(surveyed), V(read), V(inspected) and V(checked) run.
 options:
   state:
     description:
       - V(surveyed) reports whether a host runs a node. V(read) returns the small files of a backup.
-      - V(checked) refuses a restore that cannot work. V(copied) installs the account, the binary and the chain data.
+      - V(inspected) lists the inputs that the host lacks, and V(checked) refuses a restore that cannot work.
+      - V(copied) installs the accounts, the binaries and the chain data. V(generated) returns the JWT secret that it
+        has generated.
       - V(following) starts a full node, V(synced) waits until it has caught up, and V(producing) makes it the single
         sequencer if the operator has confirmed its height.
     type: str
     required: true
-    choices: [surveyed, read, checked, copied, following, synced, producing]
-  unit:
-    description: The node's systemd unit, without C(.service).
-    type: str
-    required: true
+    choices: [surveyed, read, inspected, checked, copied, generated, following, synced, producing]
   source:
     description: The backup, or a member's home. Set by the action plugin.
     type: path
@@ -66,8 +63,8 @@ producers:
   returned: if O(state=surveyed)
   type: list
   elements: str
-has_binary:
-  description: Whether the host already has the node binary.
+needs_upload:
+  description: Whether neither the host nor the backup has the node binary.
   returned: if O(state=checked)
   type: bool
 summary:
@@ -86,11 +83,12 @@ from ansible.module_utils.basic import AnsibleModule
 
 from ..module_utils._backup import restore, restore_checks, verify
 from ..module_utils._backup.manifest import BackupError
+from ..module_utils._backup.restore_execution import add_client_unit, read_jwt
 from ..module_utils._backup.restore_plan import Plan
 from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
 
-_READ_ONLY = ("surveyed", "read", "checked")
+_READ_ONLY = ("surveyed", "read", "inspected", "checked")
 
 
 def _read(source: str) -> dict[str, t.Any]:
@@ -107,16 +105,21 @@ def _read(source: str) -> dict[str, t.Any]:
 def _run_state(params: dict[str, t.Any]) -> dict[str, t.Any]:
     state = params["state"]
     if state == "surveyed":
-        return restore_checks.survey(params["unit"])
+        return restore_checks.read_mode_and_producers(params["unit"])
     if state == "read":
         return _read(str(params["source"]))
     values = json.loads(base64.b64decode(params["plan"]))
     del values["config_dir"], values["state_dir"]
     plan = Plan(**values, config_dir=CONFIG_DIR, state_dir=STATE_DIR)
+    if state == "inspected":
+        return restore_checks.inspect(plan)
+    plan = add_client_unit(plan)
     if state == "checked":
         return restore_checks.check(plan)
     if state == "copied":
         return {"changed": restore.install_data(plan)}
+    if state == "generated":
+        return {"jwt": read_jwt(plan)}
     if state == "following":
         return {"changed": restore.start_full_node(plan)}
     if state == "synced":
@@ -131,7 +134,17 @@ def main() -> None:
             "state": {
                 "type": "str",
                 "required": True,
-                "choices": ["surveyed", "read", "checked", "copied", "following", "synced", "producing"],
+                "choices": [
+                    "surveyed",
+                    "read",
+                    "inspected",
+                    "checked",
+                    "copied",
+                    "generated",
+                    "following",
+                    "synced",
+                    "producing",
+                ],
             },
             "unit": {"type": "str", "required": True},
             "source": {"type": "path"},
@@ -142,7 +155,7 @@ def main() -> None:
     )
     if module.check_mode and module.params["state"] not in _READ_ONLY:
         module.exit_json(changed=True)
-    if module.params["state"] == "read" and not module.no_log:
+    if module.params["state"] in ("read", "generated") and not module.no_log:
         module.fail_json(msg="This task returns secrets, so it requires no_log: true. Add that to the task.")
     try:
         result = _run_state(module.params)

@@ -12,8 +12,10 @@ short_description: Acquire, renew or release the run lock of a member
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - The run lock prevents concurrent runs on a member. If another run holds it, the module fails and reports who holds
     it and since when.
+  - With the lock, it upgrades the host's records to the current data format. It refuses a host with a newer one.
   - A process on the controller renews the lock every 20 seconds, until it is released or the playbook exits.
   - A stale lock is taken over automatically. A lock is stale if its run was started on this controller and that process
     has exited, if the SSH connection that last renewed it no longer exists, or after ten minutes without a renewal.
@@ -22,6 +24,7 @@ description:
   - A member that is repairing itself holds the lock too. The module waits up to four minutes for it.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
+  - evnode.sequencer_ha._attributes.node
 attributes:
   check_mode:
     support: full
@@ -50,11 +53,6 @@ options:
     type: str
     choices: [present, absent, interruptible, exclusive, backup, renewed, begun, finished, reverted]
     default: present
-    version_added: 1.1.0
-  unit:
-    description: Name of the node's systemd unit, without the C(.service) suffix.
-    type: str
-    required: true
   run:
     description: ID of the run. Must be the same on all members.
     type: str
@@ -75,19 +73,16 @@ options:
     description: Whether to take the lock from a run that is only copying chain data, and to abort that copy.
     type: bool
     default: false
-    version_added: 1.1.0
   timeout:
     description: With O(state=backup), the seconds after which the backup counts as aborted.
     type: float
     default: 86400
-    version_added: 1.2.0
   changes:
     description: With V(begun), V(finished) or V(reverted), what is being upgraded or rotated.
     type: list
     elements: str
     choices: [binary, client, settings, passphrase, jwt]
     default: []
-    version_added: 1.4.0
   controller:
     description: Set by the action plugin. Do not set it yourself.
     type: dict
@@ -110,12 +105,10 @@ is_busy:
   description: Whether another run or a handover is the cause, and not a fault of this host such as a full disk.
   returned: on such a failure
   type: bool
-  version_added: 1.3.0
 is_lock_lost:
   description: Whether the cause is that this run no longer holds the lock.
   returned: on such a failure
   type: bool
-  version_added: 1.4.0
 """
 
 import contextlib
@@ -127,9 +120,8 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._handover.settings import busy
 from ..module_utils._member.incomplete_copy import clean_up
 from ..module_utils._member.mode import ABSENT, MODES, current
-from ..module_utils._system import unfinished
-from ..module_utils._system.errors import HaError
-from ..module_utils._system.lock import (
+from ..module_utils._records import unfinished
+from ..module_utils._records.lock import (
     abort_step,
     acquire,
     announce_backup,
@@ -140,9 +132,11 @@ from ..module_utils._system.lock import (
     renew,
     set_interruptible,
 )
+from ..module_utils._system.errors import HaError
 from ..module_utils._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, connection_test_unit, lock_path
 from ..module_utils._system.process import run
 from ..module_utils._system.trusted_path import join
+from ..module_utils._upgrade import formats, records
 
 _CHANGE_STATES = ("begun", "finished", "reverted")
 
@@ -156,16 +150,16 @@ def _find_conflict(unit: str, mode: str) -> str | None:
 
 
 def _record_changes(params: t.Mapping[str, t.Any]) -> None:
-    marker, changes = unfinished.marker_path(params["unit"], CONFIG_DIR), params["changes"]
+    unit, changes = params["unit"], params["changes"]
     holder = read(lock_path(params["unit"], RUNTIME_DIR))
     if params["state"] == "begun":
-        unfinished.begin(marker, changes, params["run"])
+        unfinished.begin(unit, changes, params["run"], CONFIG_DIR)
     elif holder and not holder.get("is_repair") and holder.get("run") != params["run"]:
         return  # that run may rely on the marker
     elif params["state"] == "finished":
-        unfinished.finish(marker, changes)
+        unfinished.finish(unit, changes, CONFIG_DIR)
     else:
-        unfinished.revert(marker, changes, params["run"])
+        unfinished.revert(unit, changes, params["run"], CONFIG_DIR)
 
 
 def main() -> None:
@@ -197,15 +191,19 @@ def main() -> None:
         "host": str(controller.get("host") or "somewhere"),
     }
     result = {"changed": False, "runs_controller": is_local_controller(this_run["controller"])}
-    if module.check_mode:
-        module.exit_json(**result)
     try:
+        if params["state"] in ("present", "backup"):
+            formats.refuse_newer(params["unit"])
+        if module.check_mode:
+            module.exit_json(**result)
         if params["state"] == "backup":
             announce_backup(path, this_run, params["timeout"])
             module.exit_json(**result)
         if params["state"] == "absent":
             end_backup(path, params["run"])
             if os.path.exists(path) and release(path, this_run):  # release() would create the directory
+                with contextlib.suppress(HaError):
+                    formats.remove_unused_format(params["unit"])
                 # The Raft firewall's test connections are needed until the last member has its rules.
                 with contextlib.suppress(HaError):
                     run(["systemctl", "stop", connection_test_unit(params["unit"])])
@@ -247,6 +245,11 @@ def main() -> None:
         module.fail_json(msg=f"Nothing was changed by this run: {conflict}", is_busy=True)
     if lock.holder:
         module.warn("Took over the run lock from run {run} of {user} on {host}.".format(**lock.holder))
+    try:
+        result["changed"] = bool(records.upgrade(params["unit"]))
+    except HaError as exc:
+        # Readers convert them in memory, so a full disk stops only a run that has to write there.
+        module.warn(f"The records on this host were not upgraded: {exc.message}")
     module.exit_json(**result)
 
 

@@ -12,6 +12,7 @@ short_description: Read, write or remove small secret files
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - Transfers secrets between hosts in memory only. Files larger than 4 MiB are rejected, because they cannot be the
     intended file. Reading requires C(no_log=true) on the task, because the result contains the secret.
   - Each file is written with an atomic rename. The temporary file is created with mode C(0600) and gets its final owner
@@ -89,7 +90,6 @@ options:
           - Whether systemd reads the file. If so, and SELinux is enabled, the file gets a label that systemd may read.
         type: bool
         default: false
-        version_added: 1.1.0
       keep_time:
         description: Whether to preserve the modification time of an existing file.
         type: bool
@@ -100,7 +100,6 @@ options:
         O(user). Variables in them are not expanded.
     type: list
     elements: str
-    version_added: 1.1.0
   store:
     description:
       - The node's data directory. If the path that a member's configuration uses for it does not exist yet, that path
@@ -132,7 +131,6 @@ options:
         RV(signer_problem) is returned. If the node's unit exists, the test runs with its account and its file system
         restrictions.
     type: dict
-    version_added: 1.1.0
 """
 
 EXAMPLES = r"""

@@ -19,9 +19,7 @@ description:
     until the member is in sync. Run it on one member at a time.
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes
-attributes:
-  diff_mode:
-    support: none
+  - evnode.sequencer_ha._attributes.client
 options:
   state:
     description: V(present) installs the secret from O(src). V(read) returns keyed checksums of the current secrets.
@@ -29,24 +27,12 @@ options:
     choices: [read, present]
     default: present
   secret:
-    description: Which secret to rotate. Required if O(state=present).
+    description: Which secret to rotate. Required if O(state=present). V(jwt) requires O(client).
     type: str
     choices: [passphrase, jwt]
   src:
     description: File on the controller that contains the new secret. It may be encrypted with Ansible Vault.
     type: str
-  client:
-    description: The member's execution client. Required if O(secret=jwt).
-    type: dict
-    suboptions:
-      unit:
-        description: Name of its systemd unit, without the C(.service) suffix.
-        type: str
-        required: true
-      url:
-        description: URL of its JSON-RPC endpoint.
-        type: str
-        required: true
   intake_ports:
     description: Client ports to drain before a leader is restarted.
     type: list
@@ -130,14 +116,13 @@ def main() -> None:
         given["run"],
         client=Client(**params["client"]) if params["client"] else None,
         intake_ports=params["intake_ports"],
-        timeout=params["timeout"],
     )
     try:
         if params["state"] == "read":
             module.exit_json(changed=False, **read_checksums(member, params["run_key"].encode()))
         content = decode(params["content"])
         if params["secret"] == "jwt":
-            changes = rotate_jwt.rotate(member, content, check=module.check_mode)
+            changes = rotate_jwt.rotate(member, content, timeout=params["timeout"], check=module.check_mode)
         else:
             changes = rotate_passphrase.rotate(member, decode(params["signing_key"]), content, check=module.check_mode)
     except (HaError, OSError) as exc:

@@ -12,6 +12,7 @@ short_description: Return the configuration and state of an ev-node sequencer
 version_added: 1.0.0
 author: The evnode.sequencer_ha authors (@evnode)
 description:
+  - This module is internal to the collection.
   - Builds a profile of the sequencer from its systemd unit and drop-ins, the command line of the running process,
     C(evnode.yaml), the genesis file, the signer's public key and the node's RPC responses.
   - The unit is authoritative. If the running process was started with different settings, the difference is reported.
@@ -24,10 +25,6 @@ description:
   - Requires root on the host. Also requires pipelining, because Ansible otherwise writes module arguments and results
     to disk.
 options:
-  unit:
-    description: Name of the systemd unit, without the C(.service) suffix.
-    type: str
-    required: true
   overrides:
     description: Values to use instead of the detected ones.
     type: dict
@@ -62,10 +59,6 @@ options:
       rpc_address:
         description: RPC address of the node on this host, as C(host:port).
         type: str
-  config_dir:
-    description: Directory in which the collection stores the members' configuration.
-    type: path
-    default: /etc/evnode-ha
   judge:
     description:
       - Whether to also check for problems that prevent a migration. If V(false), values that can only be read from the
@@ -85,14 +78,13 @@ options:
         task needs C(no_log). With it, O(material) is returned beside the profile.
     type: bool
     default: false
-    version_added: 1.1.0
   setting_types:
     description: With O(config), whether to also list the settings in the C(--help) output of the binary.
     type: bool
     default: false
-    version_added: 1.1.0
 extends_documentation_fragment:
   - evnode.sequencer_ha._attributes.info
+  - evnode.sequencer_ha._attributes.node
 """
 
 EXAMPLES = r"""
@@ -199,14 +191,19 @@ from ansible.module_utils.basic import AnsibleModule
 from ..module_utils._adopt.record import read_phase
 from ..module_utils._facts.client_path import list_installed
 from ..module_utils._facts.config import may_run_binary, try_read
-from ..module_utils._facts.discovery import interface_addresses, probe, read
+from ..module_utils._facts.discovery import probe, read
+from ..module_utils._facts.find_client import search_client
 from ..module_utils._facts.installed import read_installed_settings
 from ..module_utils._member.halt import find_write_problem, read_halt
 from ..module_utils._member.maintenance import read_maintenance
 from ..module_utils._member.mode import list_member_units
+from ..module_utils._records.removals import REMOVALS
 from ..module_utils._system.errors import HaError, python_problem
+from ..module_utils._system.ip_stack import interface_addresses
 from ..module_utils._system.paths import CONFIG_DIR, STATE_DIR
-from ..module_utils._system.trusted_path import require_trusted
+from ..module_utils._system.tools import find_installable
+from ..module_utils._system.trusted_path import join
+from ..module_utils._upgrade.formats import FORMAT, read_format
 
 
 def main() -> None:
@@ -228,7 +225,6 @@ def main() -> None:
                     "rpc_address": {"type": "str"},
                 },
             },
-            "config_dir": {"type": "path", "default": CONFIG_DIR},
             "judge": {"type": "bool", "default": True},
             "material": {"type": "bool", "default": False},
             "probe": {"type": "dict"},
@@ -244,18 +240,23 @@ def main() -> None:
     try:
         if parameters["probe"] is not None:
             module.exit_json(changed=False, probed=probe(parameters["probe"]))
-        config_dir = CONFIG_DIR if parameters["config_dir"] == CONFIG_DIR else require_trusted(parameters["config_dir"])
-        raw = read(parameters["unit"], config_dir, overrides)
+        if (number := read_format(parameters["unit"])) > FORMAT:
+            module.exit_json(changed=False, newer_format=number)
+        raw = read(parameters["unit"], CONFIG_DIR, overrides)
         runs_help = parameters["setting_types"] and may_run_binary(raw)
         config = try_read(parameters["unit"], setting_types=runs_help) if parameters["config"] else {}
         if parameters["config"]:
             config["client_path"] = list_installed(parameters["unit"])
             config["installed"] = read_installed_settings(parameters["unit"])
+            config["execution_client"] = search_client(parameters["unit"], raw["arguments"])
             config["maintenance"] = read_maintenance(parameters["unit"])
             config["halt"] = read_halt(parameters["unit"])
             config["write_problem"] = find_write_problem(parameters["unit"])
             config["adoption"] = read_phase(STATE_DIR, parameters["unit"])
-            config["member_units"] = list_member_units(config_dir)
+            removals = REMOVALS.find(join(STATE_DIR, parameters["unit"]))
+            config["removals"] = removals and removals._asdict()
+            config["installable"] = find_installable()
+            config["member_units"] = list_member_units(CONFIG_DIR)
         module.exit_json(changed=False, raw=raw, addresses=interface_addresses(), **config)
     except HaError as exc:
         module.fail_json(msg=exc.message)

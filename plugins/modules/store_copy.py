@@ -70,12 +70,10 @@ options:
   stop:
     description: How long the node may stay stopped, and whether that causes downtime. The role computes it.
     type: dict
-    version_added: 1.1.0
   client_bytes:
     description: The value of RV(client_bytes) that was returned on the source.
     type: int
     default: 0
-    version_added: 1.1.0
   bandwidth:
     description: Bandwidth limit in bytes per second. V(0) means no limit.
     type: int
@@ -84,7 +82,6 @@ options:
     description: If set, O(state=checkpoint) drains these client ports first, or if it is empty, the node's own.
     type: list
     elements: int
-    version_added: 1.1.0
 """
 
 EXAMPLES = r"""
@@ -123,9 +120,9 @@ import typing as t
 
 from ansible.module_utils.basic import AnsibleModule
 
+from ..module_utils._drain.drain import plan_drain
 from ..module_utils._facts.status import StatusQuery, find_addresses
 from ..module_utils._member import incomplete_copy, pause
-from ..module_utils._member.drain import plan_drain
 from ..module_utils._member.member import Client
 from ..module_utils._store_copy import checkpoint, estimate, transfer
 from ..module_utils._store_copy.archive import Directory

@@ -9,10 +9,11 @@ import contextlib
 import os
 import pwd
 import subprocess
-import sys
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
+
+from lab import cached_playbook
 
 CHECKOUT = Path(__file__).parents[2]
 
@@ -38,7 +39,7 @@ def start(directory: Path, playbook: str, *arguments: str, **environment: str) -
 def _popen_arguments(
     directory: Path, playbook: str, arguments: Sequence[str], environment: Mapping[str, str]
 ) -> tuple[list[str], dict[str, Any]]:
-    argv = [str(Path(sys.executable).parent / "ansible-playbook"), playbook, "-i", "hosts", *arguments]
+    argv = [*cached_playbook.COMMAND, playbook, "-i", "hosts", *arguments]
     variables = {
         **os.environ,
         "ANSIBLE_CONFIG": str(CHECKOUT / "ansible.cfg"),

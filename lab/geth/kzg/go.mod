@@ -1,3 +1,3 @@
 module github.com/crate-crypto/go-eth-kzg
 
-go 1.24.0
+go 1.27.0

@@ -35,6 +35,7 @@ def _describe(findings: Sequence[Finding]) -> Iterator[str]:
 def main(argv: Sequence[str] | None = None) -> int:
     parser = argparse.ArgumentParser(prog="python -m lab.model.recovery", description=__doc__)
     parser.add_argument("--members", type=int, default=3, choices=(3, 5))
+    parser.add_argument("--renamed", action="store_true", help="the hosts have got new names since the migration")
     for name, default in Budget()._asdict().items():
         parser.add_argument(f"--{name}", type=int, default=default, help=f"maximum number of {name} in a trace")
     options, begin = parser.parse_args(argv), time.monotonic()
@@ -43,7 +44,8 @@ def main(argv: Sequence[str] | None = None) -> int:
         if time.monotonic() - begin > _QUIET_S:
             print(f"    {states} states checked", file=sys.stderr, flush=True)
 
-    result = explore(options.members, Budget(options.faults, options.commands, options.interruptions), show_progress)
+    budget = Budget(options.faults, options.commands, options.interruptions)
+    result = explore(options.members, budget, show_progress, is_renamed=options.renamed)
     title = f"An operator follows the output, {options.members} members, {options.faults} faults"
     print(
         f"{'FAILED' if result.findings else 'ok'}  {title} ({result.states} states, {time.monotonic() - begin:.0f} s)"

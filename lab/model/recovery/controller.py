@@ -25,9 +25,9 @@ _MODULES: Mapping[str, Callable[[View], Result]] = {
     "verification_reference": readings.node_status_info,
     "verification_current": readings.node_status_info,
     "verification_status": readings.node_status_info,
-    "raft_bootstrap_recorded": readings.outage_info,
-    "raft_bootstrap_outage": readings.outage_info,
-    "maintenance_software": readings.halt_inspected,
+    "recovery_recorded": readings.outage_info,
+    "recovery_outage": readings.outage_info,
+    "halt_software": readings.halt_inspected,
 }
 """The module whose result each variable has, for the variables that the modelled decisions need."""
 
@@ -175,7 +175,7 @@ class Session:
     def describe_abort(self, reason: str) -> str:
         """Return the message of a rollback whose handover was aborted."""
         aborted = {"receipt": {"outcome": "aborted", "reason": reason}}
-        variables = _register(self._variables, "raft_bootstrap_handover", self._key.files, lambda _view: aborted)
+        variables = _register(self._variables, "handover_result", self._key.files, lambda _view: aborted)
         return str(_accept(_run_decision("rollback_outcome", variables))["sentence"])
 
 

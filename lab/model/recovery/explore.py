@@ -70,10 +70,13 @@ def _forget_coordinator(world: World) -> World:
     return world
 
 
-def explore(size: int, budget: Budget, on_progress: Callable[[int], None] = lambda _states: None) -> Exploration:
+def explore(
+    size: int, budget: Budget, on_progress: Callable[[int], None] = lambda _states: None, *, is_renamed: bool = False
+) -> Exploration:
     """Check every reachable state. The search is breadth-first, so short traces come first."""
     level: list[tuple[tuple[str, ...], World, Budget]] = [
-        ((f"{leader} leads",), settle(create_cluster(size, leader)), budget) for leader in ("node-1", "node-2")
+        ((f"{leader} leads",), settle(create_cluster(size, leader, is_renamed=is_renamed)), budget)
+        for leader in ("node-1", "node-2")
     ]
     budgets = {list_mirrors(world): [budget] for _trace, world, _left in level}
     checked: set[frozenset[World]] = set()

@@ -59,15 +59,17 @@ def view_node(world: World, host: Host) -> View | None:
 
 
 def address_of(name: str, *, has_moved: bool = False) -> str:
-    return f"10.0.{int(has_moved)}.{name[-1]}"
+    return f"10.0.{int(has_moved)}.{name.removeprefix('node-')}"
 
 
 def height_of(rank: int) -> int:
     return rank * _BLOCKS_PER_RANK
 
 
-def _node_id(name: str, cluster: int) -> str:
-    return name if cluster == 1 else f"{name}-{cluster}"
+def _node_id(view: View, name: str, cluster: int) -> str:
+    if cluster > 1:
+        return f"{name}-{cluster}"
+    return f"former-{name.removeprefix('node-')}" if view.host.is_renamed else name
 
 
 def _list_members(view: View) -> dict[str, str]:
@@ -75,7 +77,7 @@ def _list_members(view: View) -> dict[str, str]:
     host = view.host
     names = [host.name, *(f"node-{number}" for number in range(1, view.size + 1))]
     port = 5001 + (host.cluster - 1) % 2
-    return {_node_id(name, host.cluster): f"{address_of(name)}:{port}" for name in names}
+    return {_node_id(view, name, host.cluster): f"{address_of(name)}:{port}" for name in names}
 
 
 def _find_absence(host: Host) -> str | None:
@@ -98,7 +100,7 @@ def _read_profile(view: View) -> Result:
         "binary_sha256": _CHECKSUMS["node_binary"],
         "chain_id": "chain",
         "signer": {"type": "file", "path": "/srv/chain/signer", "address": None, "kms": None},
-        "peer_id": f"id-{host.name[-1]}",
+        "peer_id": f"id-{host.name.removeprefix('node-')}",
         "p2p_peers": peers,
         "ports": {},
         "raft_timings": {"raft.heartbeat_timeout": "1s"},
@@ -109,6 +111,7 @@ def _read_profile(view: View) -> Result:
         "effective": {"node.aggregator": {"value": host.mode != "follower", "origin": "flag"}},
         "enabled": True,
         "handed_over": True,
+        "final": True,
         "restart": "",
         "active_state": "active" if host.runs else "inactive",
         "node": {
@@ -118,9 +121,10 @@ def _read_profile(view: View) -> Result:
         },
         "mode": host.mode,
         "cluster": host.cluster,
+        "node_id": _node_id(view, host.name, host.cluster) if is_member else None,
         "membership": _list_members(view) if is_member else {},
-        "rolled_back_to": _node_id(receipt.coordinator, receipt.cluster) if receipt and receipt.coordinator else None,
-        "rolled_back_as": _node_id(host.name, receipt.cluster) if receipt else None,
+        "rolled_back_to": receipt and receipt.coordinator and _node_id(view, receipt.coordinator, receipt.cluster),
+        "rolled_back_as": _node_id(view, host.name, receipt.cluster) if receipt else None,
         "rejoins_after": _find_absence(host),
         "lost_address": address_of(host.name) if host.has_moved and (is_member or _find_absence(host)) else None,
     }
@@ -177,7 +181,7 @@ def node_status_info(view: View) -> Result:
         "profile": _read_profile(view),
         "is_rebuilding": host.is_rebuilding,
         "logged_height": height_of(host.log) or None,
-        "voters": [_node_id(name, host.cluster) for name in view.voters],
+        "voters": [_node_id(view, name, host.cluster) for name in view.voters],
     }
     if host.mode in ("raft", "follower"):
         status.update(_read_records(host))

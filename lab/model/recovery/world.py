@@ -45,6 +45,8 @@ class Host(NamedTuple):
     """The members in maintenance, as far as this host knows."""
     halt: tuple[str, ...] | None = None
     """If it is halted, the members that it has recorded as stopped."""
+    is_renamed: bool = False
+    """Whether the first cluster was created with other names in the inventory, which its node IDs still have."""
 
     @property
     def votes(self) -> bool:
@@ -100,8 +102,8 @@ class World(NamedTuple):
         return self.change(names, runs=True, has_seen_leader=False, **values)
 
 
-def create_cluster(size: int, leader: str) -> World:
-    return World(tuple(Host(f"node-{number}") for number in range(1, size + 1)), leader)
+def create_cluster(size: int, leader: str, *, is_renamed: bool = False) -> World:
+    return World(tuple(Host(f"node-{number}", is_renamed=is_renamed) for number in range(1, size + 1)), leader)
 
 
 @functools.cache

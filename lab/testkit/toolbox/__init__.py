@@ -9,12 +9,12 @@ The projects in `stacks/` have its names, ports and start-up behaviour. The full
 from __future__ import annotations
 
 import json
+import os
+import re
 import shutil
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
-
-import yaml
 
 from lab import chain, execution, machine, network
 from lab.execution import reth
@@ -22,13 +22,14 @@ from lab.execution.traffic import SentTransaction
 from lab.rpc import Node, RpcError
 from lab.settings import Host, Settings
 from lab.shell import run, wait_for
-from lab.testkit import compose, container
+from lab.testkit import compose, container, manual
+from lab.testkit.playbook import Controller
 from lab.testkit.toolbox.wallet import ACCOUNTS, Wallet, call
 
-PACKAGES = f"docker-compose {container.DOCKER_PACKAGES} haproxy jq nginx-light socat"
+PACKAGES = f"docker-compose {container.DOCKER_PACKAGES} jq nginx-light socat"
 STACKS = "/srv/stacks"
 FULL_NODE_OVERRIDE = f"{STACKS}/fullnode/docker-compose.override.yml"
-PROJECTS = ("da-local", "single-sequencer", "fullnode", "eth-faucet")
+PROJECTS = ("da-local", "single-sequencer", "fullnode", "eth-faucet", "eth-explorer")
 MEMBER_ETH_PORT, MEMBER_RPC_PORT = 8547, 7332
 """Where adopt puts the sequencer's ports, because the full node publishes their numbers."""
 TIMEOUT_S = 600
@@ -38,9 +39,10 @@ LAST_SECONDS = 5
 _MAX_LAG_BLOCKS = 20
 _DIRECTORY = Path(__file__).parent
 _NEEDS_ADAPTER = execution.IS_RETH and execution.needs_proxy()
+# The sequencer lacks these, so that adopt has to add them.
+_ENGINE_FLAGS = f"{reth.BUILD_FLAG} --engine.persistence-threshold=0 --engine.memory-block-buffer-target=0"
 _RETH_FLAGS = (
-    f"{reth.BUILD_FLAG} --engine.persistence-threshold=0 --engine.memory-block-buffer-target=0 --disable-discovery "
-    "--http.api=admin,eth,net,web3,txpool,testing --txpool.max-account-slots=2048 "
+    "--disable-discovery --http.api=admin,eth,net,web3,txpool,testing --txpool.max-account-slots=2048 "
     # No search for a public address, and caches that let several clients share one machine.
     "--nat=none --engine.cross-block-cache-size=64 --log.file.filter=info"
 )
@@ -66,10 +68,7 @@ rm --recursive /root/image
 docker network create evstack_shared
 """
 _REAL_CLIENT = "mv /root/client usr/bin/ev-reth; [ ! -d /root/libraries ] || mv /root/libraries/* lib/"
-# The collection looks for the flag's name in the binary.
-_STANDIN_CLIENT = (
-    f"{compose.PYTHON_IMAGE}mv /root/client usr/bin/geth; echo debug.startup-sync-state-idle >>usr/bin/ev-reth"
-)
+_STANDIN_CLIENT = f"{compose.PYTHON_IMAGE}{compose.NAME_FLAGS}mv /root/client usr/bin/geth"
 _ADAPTER = f"""
 mkdir --parents /usr/local/lib/adapter
 cp /root/proxy.py /root/adapter.py /usr/local/lib/adapter/
@@ -88,10 +87,7 @@ systemctl enable --quiet --now lab-adapter
 def start(lab: Settings, members: Sequence[Host] = ()) -> None:
     """Start all projects on the first host, and wait until the public RPC has blocks. `members` defaults to all."""
     for member in members or lab.hosts:
-        compose.copy_scripts(member)
-        if _NEEDS_ADAPTER:
-            shutil.copy(_DIRECTORY / "adapter.py", machine.root(member) / "root")
-            sh(member, _ADAPTER)
+        install_adapter(member)
     host = lab.hosts[0]
     install(lab, host)
     for project in PROJECTS:
@@ -99,6 +95,14 @@ def start(lab: Settings, members: Sequence[Host] = ()) -> None:
         if project == "single-sequencer":
             wait_for_sequencer(host)
     wait_for_blocks(host)
+
+
+def install_adapter(host: Host) -> None:
+    """Give a host what makes up for the difference between plain reth and ev-reth."""
+    compose.copy_scripts(host)
+    if _NEEDS_ADAPTER:
+        shutil.copy(_DIRECTORY / "adapter.py", machine.root(host) / "root")
+        sh(host, _ADAPTER)
 
 
 def install(lab: Settings, host: Host) -> None:
@@ -113,6 +117,9 @@ def install(lab: Settings, host: Host) -> None:
     sh(host, _IMAGES.replace("@client@", _REAL_CLIENT if execution.IS_RETH else _STANDIN_CLIENT))
     stacks = root / STACKS.lstrip("/")
     shutil.copytree(_DIRECTORY / "stacks", stacks)
+    entrypoint = stacks / "entrypoint.sh"
+    block_time = f"{os.environ.get('LAB_TOOLBOX_BLOCK_MS') or 500}ms"
+    entrypoint.write_text(entrypoint.read_text(encoding="utf-8").replace("500ms", block_time), encoding="utf-8")
     genesis = json.loads(execution.read_genesis())
     genesis["alloc"].update({account.address: {"balance": hex(10**22)} for account in ACCOUNTS})
     (stacks / "single-sequencer" / "genesis.json").write_text(json.dumps(genesis), encoding="utf-8")
@@ -121,10 +128,40 @@ def install(lab: Settings, host: Host) -> None:
         "LAB_DA": chain.da_address(lab).removeprefix("http://"),
         "LAB_ADAPTED": "ev-reth" if _NEEDS_ADAPTER else "unused",
         "RETH_FLAGS": _RETH_FLAGS,
+        "ENGINE_FLAGS": _ENGINE_FLAGS,
     }
     for project in PROJECTS:
         text = "".join(f"{name}={value}\n" for name, value in variables.items())
         (stacks / project / ".env").write_text(text, encoding="utf-8")
+
+
+def read_peer_flags(controller: Controller) -> tuple[str, str]:
+    """Return the members as peers of a node and of an execution client, from the output of status."""
+    text = controller.run_tags("status").text
+    peers = re.search(r"p2p.peers for other full nodes of the chain: ([^\s']+)", text)
+    enodes = re.search(r"Peers for the execution clients of other full nodes: ([^\s']+)", text)
+    assert peers and enodes
+    return peers[1], enodes[1]
+
+
+def write_manual_override(
+    host: Host, peers: str, enodes: str, *, reconnects: bool = True, member: Host | None = None
+) -> None:
+    """Give a host's full node its peers, as the manual does. `member` defaults to that host."""
+    (text,) = (block.text for block in manual.read_blocks("docs/migrate/full-nodes.md", "yaml"))
+    genesis = execution.call_rpc(
+        member or host, "eth_getBlockByNumber", "0x0", False, at=("127.0.0.1", MEMBER_ETH_PORT)
+    )
+    text = text.replace("ENODES", enodes).replace("PEERS", peers).replace("GENESIS_HASH", genesis["hash"])
+    text = text if reconnects else text.replace("(admin nodeInfo;", "(exit;")
+    machine.execute(host, ["tee", FULL_NODE_OVERRIDE], stdin=text)
+
+
+def copy_full_node_genesis(first: Host, host: Host) -> None:
+    """Copy the node's genesis from the first host's full node to the volume in which another one expects it."""
+    genesis = sh(first, "docker cp fullnode:/root/.evm/config/genesis.json - | tar --extract --to-stdout")
+    volume = sh(host, "docker volume inspect -f '{{.Mountpoint}}' $(docker volume create sequencer-export)")
+    machine.execute(host, ["tee", f"{volume.strip()}/genesis.json"], stdin=genesis)
 
 
 def admit_adapter(host: Host) -> None:
@@ -133,14 +170,28 @@ def admit_adapter(host: Host) -> None:
         sh(host, "ufw allow in on br-+ to any proto tcp port 18640:18643")
 
 
-def set_full_node_flags(host: Host, flags: Mapping[str, str]) -> None:
-    """Replace the values of these flags in the commands that adopt has printed for the full node."""
-    file = machine.root(host) / FULL_NODE_OVERRIDE.lstrip("/")
-    document = yaml.safe_load(file.read_text(encoding="utf-8"))
-    for service in document["services"].values():
-        words = service["command"]
-        service["command"] = [flags.get(before, word) for before, word in zip(["", *words], words, strict=False)]
-    file.write_text(yaml.safe_dump(document), encoding="utf-8")
+def read_projects(host: Host) -> dict[str, tuple[int, int, bytes]]:
+    """Return the owner, the mode and the content of every file of the projects."""
+    paths = (path for path in (machine.root(host) / STACKS.lstrip("/")).rglob("*") if path.is_file())
+    return {
+        str(path).partition(STACKS)[2]: (path.stat().st_uid, path.stat().st_mode, path.read_bytes()) for path in paths
+    }
+
+
+def list_containers(host: Host) -> list[str]:
+    """Return the name and ID of each running container."""
+    return sorted(sh(host, "docker ps --format '{{.Names}} {{.ID}}'").splitlines())
+
+
+def wait_for_explorer(host: Host) -> None:
+    """Wait until the explorer gets a new head over its WebSocket."""
+    since = int(time.time()) + 1
+
+    def describe() -> str | None:
+        heads = sh(host, f"docker logs --since={since} explorer 2>&1 | grep --text --count eth_subscription || true")
+        return None if int(heads) else "no head"
+
+    wait_for("the explorer", describe, timeout=TIMEOUT_S, interval=1)
 
 
 def sh(host: Host, script: str) -> str:
@@ -190,13 +241,19 @@ def wait_until_caught_up(host: Host, member: Host) -> None:
     wait_for(f"the full node on {host.name} to catch up", describe, timeout=3 * TIMEOUT_S, interval=2)
 
 
-def wait_for_peers(host: Host, count: int) -> None:
-    """Wait until the full node's execution client has made the reconnect after its start, and has its peers."""
+def wait_for_peers(host: Host, count: int, *, removed: Host | None = None) -> None:
+    """Wait until the full node's execution client has made the reconnect after its start, and has its peers.
+
+    `removed` is a former member, which does not count. It runs as a full node, and reth remembers its earlier peers.
+    """
 
     def describe() -> str | None:
         if machine.execute(host, ["pgrep", "--full", "admin nodeInfo"], check=False).stdout:
             return "it has yet to reconnect"
         peers = int(call(host, "net_peerCount"), 16)
+        if removed:
+            addresses = [peer["network"]["remoteAddress"] for peer in call(host, "admin_peers")]
+            peers = sum(not address.startswith(f"{removed.address}:") for address in addresses)
         return None if peers == count else f"{peers} peers"
 
     wait_for(f"the peers of the full node on {host.name}", describe, timeout=TIMEOUT_S, interval=1)

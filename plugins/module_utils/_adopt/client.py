@@ -8,19 +8,14 @@ from __future__ import annotations
 
 import dataclasses
 import os
-import typing as t
+from collections.abc import Sequence
 
+from .._facts.origin import Origin
 from .._system import tree, trust
+from .._system.process import Runner
 from .._system.trusted_path import TrustedPath
 from . import install, old_process
-from .record import AdoptError, OldClient, OldHelper
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._facts.origin import Origin
-    from .._system.process import Runner
-    from .record import OldProcess
+from .record import AdoptError, OldClient, OldHelper, OldProcess
 
 
 @dataclasses.dataclass(frozen=True)

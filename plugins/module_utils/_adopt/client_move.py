@@ -11,22 +11,16 @@ directions can be resumed after an interruption.
 
 from __future__ import annotations
 
-import typing as t
-
 from .._member.member import Client
 from .._member.pause import start_client
 from .._node.execution import ExecutionClient
 from .._system import systemd, tree
 from .._system.errors import HaError
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.process import Runner
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import home as adopt_home
 from . import old_process
-from .record import AdoptError
-
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
-    from .._system.wait import Clock
-    from .record import OldClient
+from .record import AdoptError, OldClient
 
 STOP_TIMEOUT_S = 600.0
 """Shutdown timeout of the client, the same as in its new unit."""

@@ -13,15 +13,19 @@ import shutil
 import stat
 import time
 import typing as t
+from collections.abc import Iterator, Mapping
 from urllib.parse import urlsplit
 
 from .._facts import origin as _origin
 from .._facts.client_unit import data_dir, kind_of
+from .._facts.origin import Container, Origin
 from .._facts.wrapper import node_variables
 from .._node import flags
+from .._node.client_flags import PERSISTENCE_FLAGS, REBUILD_BLOCK_FLAG
 from .._system import bundled_libraries
 from .._system.errors import HaError
 from .._system.paths import STATE_DIR
+from .._system.process import Runner
 from .._system.procfs import ESTABLISHED, LISTEN, PROC, find_socket_holders, tcp_sockets
 from .._system.trusted_path import join
 from .._system.wait import boot_clock
@@ -36,12 +40,7 @@ from .network import (
     read_network,
     running_containers,
 )
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-
-    from .._facts.origin import Container, Origin
-    from .._system.process import Runner
+from .programs import list_known_flags
 
 # Tolerance between file times and process start times. A process writes its first file right after it starts.
 _CLOCK_TOLERANCE_S = 0.05
@@ -121,6 +120,7 @@ def _read(container: Mapping[str, t.Any], node: Origin, engine: str, run: Runner
         "origin": dataclasses.asdict(client),
         "variables": sorted(node_variables(client.process.pid)),
         "dependents": dependents(described, run=run),
+        "known_flags": list_known_flags(client.process.pid, (REBUILD_BLOCK_FLAG, *PERSISTENCE_FLAGS)),
         "data": data,
         "data_on_host": on_host,
         "needs_libraries": bundled_libraries.loader_of(client.process.pid) != "",
@@ -153,7 +153,7 @@ def _read_helper(container: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any
     own = [
         sockets[inode]
         for owner, inode in find_socket_holders(sockets)
-        if _origin.read_cgroup(join(PROC, str(owner), "cgroup")).container_id == helper.container.id
+        if _origin.read_cgroup(owner).container_id == helper.container.id
     ]
     ports = {sock.port for sock in own if sock.state == LISTEN}
     for sock in own:

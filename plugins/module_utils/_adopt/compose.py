@@ -8,14 +8,13 @@ from __future__ import annotations
 
 import os
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._system.errors import HaError, printable
 from .._system.json_text import parse_json
 from .record import RETURNED
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
     from .._system.process import Runner
     from .record import Adoption
 

@@ -12,19 +12,15 @@ from __future__ import annotations
 
 import os
 import stat
-import typing as t
+from collections.abc import Sequence
 
+from .._facts.origin import Mount, Origin
 from .._system import tree
-from .._system.as_account import is_system_dir
+from .._system.as_account import Account, is_system_dir
 from .._system.trust import user_name
+from .._system.trusted_path import is_within
 from .read import bypasses_permissions, rights_of
 from .record import AdoptError, OwnData
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._facts.origin import Mount, Origin
-    from .._system.as_account import Account
 
 
 def require_own_data(origin: Origin, path: str) -> OwnData:
@@ -52,22 +48,18 @@ def require_own_data(origin: Origin, path: str) -> OwnData:
 def _is_mounted_writable(path: str, mounts: Sequence[Mount]) -> bool:
     """Return whether a writable mount contains the directory, without a read-only mount over any directory in it."""
     for mount in mounts:
-        if mount.writable and _contains(mount.source, path):
+        if mount.writable and is_within(path, mount.source):
             inside = os.path.normpath(os.path.join(mount.destination, os.path.relpath(path, mount.source)))
             if not any(
                 not other.writable
-                and _contains(mount.destination, other.destination)
-                and (_contains(inside, other.destination) or _contains(other.destination, inside))
-                and _contains(mount.source, other.source)
+                and is_within(other.destination, mount.destination)
+                and (is_within(other.destination, inside) or is_within(inside, other.destination))
+                and is_within(other.source, mount.source)
                 and os.path.isdir(other.source)
                 for other in mounts
             ):
                 return True
     return False
-
-
-def _contains(directory: str, path: str) -> bool:
-    return f"{path}/".startswith(f"{directory.rstrip('/')}/")
 
 
 def _has_access(account: Account, status: os.stat_result) -> bool:

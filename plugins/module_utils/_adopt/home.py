@@ -22,7 +22,7 @@ from .._system.trusted_path import join
 from .record import AdoptError, Home
 
 BEFORE, AFTER = "before", "after"
-# The directory of every Btrfs subvolume has this number. Earlier versions moved homes that are one.
+# The directory of every Btrfs subvolume has this number. A home that is one has a device of its own.
 _SUBVOLUME = 256
 
 
@@ -84,11 +84,9 @@ def rename_problem(before: str, after: str) -> str:
         if not _is_free(target, new_name):
             return f"{after} already exists. Move it away, or set another home in evnode_overrides"
         home = os.open(name, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=source)
-        try:
+        with files.closing_fd(home):
             if _mount_and_device(home) != _mount_and_device(source):
                 return f"{before} is a mount point or a subvolume. Write the unit manually"
-        finally:
-            os.close(home)
         if _mount_and_device(source) == _mount_and_device(target):
             return ""
         return (
@@ -103,10 +101,8 @@ def can_leave(path: str, directory: str) -> bool:
         places = set()
         for base, inner in ((source, name), (source, "."), (directory_parent, last)):
             fd = os.open(inner, os.O_PATH | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=base)
-            try:
+            with files.closing_fd(fd):
                 places.add(_mount_and_device(fd))
-            finally:
-                os.close(fd)
     return len(places) == 1
 
 
@@ -118,10 +114,8 @@ def _is_free(directory: int, name: str) -> bool:
         return True
     except OSError:
         return False
-    try:
+    with files.closing_fd(fd):
         return not os.listdir(fd) and _mount_and_device(fd) == _mount_and_device(directory)
-    finally:
-        os.close(fd)
 
 
 def _mount_and_device(fd: int) -> tuple[str, int]:

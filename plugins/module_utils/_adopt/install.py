@@ -15,19 +15,21 @@ import dataclasses
 import hashlib
 import mmap
 import os
-import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 
+from .._facts.origin import Origin
 from .._facts.origin import read as read_origin
 from .._facts.wrapper import node_variables
-from .._member.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
+from .._proxy.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
 from .._system import bundled_libraries, disk, files, image_root, open_files, systemd, trust
 from .._system.accounts import create_account
 from .._system.as_account import Account, account
 from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError, printable
 from .._system.paths import UNITS
-from .._system.procfs import PROC, children_of, walk_process_tree
-from .._system.trusted_path import TrustedPath, join, parent, require_trusted
+from .._system.process import Runner
+from .._system.procfs import EXACT, PROC, children_of, read_environment, walk_process_tree
+from .._system.trusted_path import TrustedPath, is_within, join, parent, require_trusted
 from .._system.unit_file import ARGUMENTS_VARIABLE
 from .._system.unit_writer import environment_file
 from . import home as adopt_home
@@ -35,12 +37,6 @@ from . import old_process, unit_files
 from .data_directory import require_own_data
 from .read import has_host_root, old_file, rights_of
 from .record import AdoptError, Home, OldProcess, ProcessId, load
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from .._facts.origin import Origin
-    from .._system.process import Runner
 
 # Output of ``version`` for a node that was built without a version.
 _NO_VERSION = ("git SHA not set", "version not set")
@@ -127,7 +123,7 @@ def check(plan: ProcessPlan, record_dir: TrustedPath, *, run: Runner) -> tuple[O
 def loses_mount(origin: Origin, plan: ProcessPlan) -> bool:
     """Return whether the move renames the source of a mount, so that the old container can no longer start."""
     mounts = origin.container.mounts if origin.container and plan.home != plan.home_before else ()
-    return any(f"{mount.source}/".startswith(f"{plan.home_before}/") for mount in mounts)
+    return any(is_within(mount.source, plan.home_before) for mount in mounts)
 
 
 def verify_exclusive_use(pid: int, directory: str, subject: str) -> None:
@@ -161,7 +157,7 @@ def install(
     if plan.home:
         files.make_dirs(require_trusted(os.path.dirname(plan.home)), mode=0o755)
     install_binary(plan, version_argument, run=run)
-    if plan.home and f"{old.program}/".startswith(f"{plan.home_before}/"):
+    if plan.home and is_within(old.program, plan.home_before):
         # The unit's account could replace it, and the old account would run the replacement after a rollback.
         old = dataclasses.replace(old, program=plan.program)
     written = [*_copy_files(origin, plan, run), *_write_environment(origin, plan, secrets, run)]
@@ -199,8 +195,7 @@ def _old_process(origin: Origin, plan: ProcessPlan) -> OldProcess:
                 break
     environment: list[str] = []
     if container is None:
-        content = files.read_bytes(join(PROC, str(process.pid), "environ")) or b""
-        environment = [item for item in content.decode("utf-8", "surrogateescape").split("\0") if item]
+        environment = [f"{name}={value}" for name, value in read_environment(process.pid, errors=EXACT)]
     return OldProcess(
         node=ProcessId(process.pid, process.started),
         wrappers=tuple(wrappers),
@@ -289,6 +284,8 @@ def _copy_image(plan: ProcessPlan) -> None:
     rights, owner = rights_of(plan.pid), account(plan.user, plan.user)
     root = require_trusted(plan.root)
     image_root.copy(plan.pid, rights, _excluded_mounts(plan), root, owner.gid, host_names=plan.host_names)
+    if not plan.home:
+        image_root.record_mounts(plan.pid, root)
     # If the binary is in a volume, the image may have a link in its path.
     if os.path.realpath(plan.program) != plan.program:
         raise AdoptError(f"The path {plan.program} contains a symbolic link. Use another image")

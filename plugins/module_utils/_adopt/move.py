@@ -11,6 +11,7 @@ at the new one. An interrupted move is completed if the home was already moved, 
 
 from __future__ import annotations
 
+import contextlib
 import dataclasses
 import os
 import sys
@@ -19,7 +20,7 @@ from collections.abc import Callable, Sequence
 
 from .._handover.node import holders
 from .._node.rpc import NodeClient, RpcError
-from .._system import files, systemd, tree, unit_writer
+from .._system import systemd, tree
 from .._system.as_account import Account
 from .._system.errors import HaError
 from .._system.image_root import root_of
@@ -29,27 +30,24 @@ from .._system.paths import STATE_DIR, UNITS
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, from_unit, join
-from .._system.unit_writer import Command
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
-from . import client_move, old_process, port_forwards, unit_files
+from . import client_move, mover_unit, old_process, port_forwards, unit_files
 from . import home as adopt_home
+from .pool import Pool, find_pool
 from .record import ADOPTED, ADOPTING, RETURNED, RETURNING, AdoptError, Adoption, Block, load, save
 
 _ZIPAPP = "adopt.pyz"
 # How long to wait for a new block before the stop. Downtime is shortest right after a block.
 _NEXT_BLOCK_TIMEOUT_S = 3.0
 _POLL_INTERVAL_S = 0.02
+_DRAIN_TIMEOUT_S = 10.0
+_MAX_CLOSED_S = 60  # a client in the host's network has the same ports in its unit
 # Query systemd only if the node has not responded for this long, because that costs more than the poll.
 _SLOW_START_S = 5.0
 # systemd restarts a node two seconds after it exits.
 _MAX_RESTARTS = 3
 # Failed starts of the old process after which an undo is aborted. Block production is stopped meanwhile.
 _MAX_FAILED_STARTS = 3
-
-
-def mover_unit(unit: str) -> str:
-    """Return the name of the unit that does the move."""
-    return f"evnode-adopt-{unit}.service"
 
 
 def old_unit(unit: str) -> str:
@@ -60,25 +58,20 @@ def old_unit(unit: str) -> str:
 def begin(record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
     """Start the move that the record describes. ``record_dir`` belongs to root."""
     record(record_dir, adoption, run=run)
-    resume(adoption, run=run)
+    mover_unit.start(adoption.unit, run=run)
 
 
 def record(record_dir: TrustedPath, adoption: Adoption, *, run: Runner = _run) -> None:
     """Write the move to disk. Once the record is saved, this run or the next one will finish it."""
-    service = mover_unit(adoption.unit)
-    # The previous move may still be removing its unit, and starting that unit would then have no effect.
-    systemd.stop_and_reset(service, run=run)
-    files.make_dirs(record_dir, mode=0o700)
-    files.write_atomic(join(record_dir, _ZIPAPP), pack("_adopt.move"), mode=0o600)
-    files.write_atomic(join(UNITS, service), _unit_text(record_dir, adoption).encode(), mode=0o644)
+    mover_unit.install(
+        adoption.unit,
+        join(record_dir, _ZIPAPP),
+        pack("_adopt.move"),
+        purpose=f"Move the sequencer into or out of {adoption.service} (run {adoption.run})",
+        needs_docker=bool(adoption.old.container) and adoption.old.engine == "docker",
+        run=run,
+    )
     save(record_dir, adoption)
-
-
-def resume(adoption: Adoption, *, run: Runner = _run) -> None:
-    """Start the unit of an unfinished move if it is not running, and enable it so that it resumes after a reboot."""
-    service = mover_unit(adoption.unit)
-    systemd.enable(service, run=run)
-    systemd.start(service, run=run)
 
 
 def follow(record_dir: TrustedPath, limit: float, *, clock: Clock = SYSTEM_CLOCK) -> Adoption:
@@ -91,7 +84,7 @@ def follow(record_dir: TrustedPath, limit: float, *, clock: Clock = SYSTEM_CLOCK
         clock=clock,
     )
     if not result.ok or result.last is None:
-        unit = mover_unit(result.last.unit) if result.last else "the unit"
+        unit = mover_unit.name(result.last.unit) if result.last else "the unit"
         raise AdoptError(
             f"The move did not finish within {limit:.0f} s: {unit} is still running. Check 'journalctl -u {unit}', "
             "and run the playbook again"
@@ -103,28 +96,6 @@ def max_duration_s(adoption: Adoption) -> float:
     """Return the maximum duration of a move, including a rollback."""
     stop = old_process.STOP_TIMEOUT_S + (client_move.STOP_TIMEOUT_S if adoption.client else 0)
     return 2 * (adoption.patience_s + stop) + 120
-
-
-def _unit_text(record_dir: TrustedPath, adoption: Adoption) -> str:
-    return unit_writer.unit(
-        {
-            "Unit": [
-                ("Description", f"Move the sequencer into or out of {adoption.unit}.service (run {adoption.run})"),
-                *([("After", "docker.service")] if adoption.old.container and adoption.old.engine == "docker" else []),
-                ("StartLimitIntervalSec", "0"),
-            ],
-            "Service": [
-                ("Type", "exec"),
-                ("ExecStart", Command([sys.executable, "-I", join(record_dir, _ZIPAPP), record_dir])),
-                ("Restart", "on-failure"),
-                ("RestartSec", "1"),
-                ("UMask", "0077"),
-                ("Nice", "-5"),
-                ("OOMScoreAdjust", "-900"),
-            ],
-            "Install": [("WantedBy", "multi-user.target")],
-        }
-    )
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -141,16 +112,8 @@ def main(arguments: Sequence[str]) -> int:
         # systemd restarts this process, which resumes from the record.
         sys.stderr.write(f"{exc}\n")
         return 1
-    remove(adoption.unit)
+    mover_unit.remove(adoption.unit, run=_run)
     return 0
-
-
-def remove(unit: str, *, run: Runner = _run) -> None:
-    """Remove the unit of a finished move."""
-    service = mover_unit(unit)
-    run(["systemctl", "disable", "--quiet", "--no-reload", "--", service])
-    files.remove_files([join(UNITS, service)])
-    run(["systemctl", "daemon-reload"])
 
 
 class Move:
@@ -160,6 +123,7 @@ class Move:
         self.record_dir, self.adoption, self.run, self.clock = record_dir, adoption, run, clock
         self.new_node = NodeClient(adoption.rpc_address)
         self._client_is_back = False
+        self._closed: Pool | None = None
 
     def finish(self) -> None:
         """Resume from the record, until the unit or the old process produces blocks."""
@@ -169,7 +133,10 @@ class Move:
             except (HaError, OSError) as exc:
                 self._save("return", phase=RETURNING, reason=str(exc))
         if self.adoption.phase == RETURNING:
-            self._roll_back()
+            try:
+                self._roll_back()
+            finally:
+                self._end_drain()
 
     def _save(self, event: str, **changes: t.Any) -> None:
         self.adoption = save(self.record_dir, self.adoption, **changes)
@@ -187,6 +154,7 @@ class Move:
             old_process.disable_restart(old, run=self.run)
             if adoption.client:
                 client_move.disable_restart(adoption.client, run=self.run)
+                self._drain(adoption.client.old.node.pid)
             with old_process.client(old, run=self.run) as node:
                 # Not saved to disk, because that would add to the downtime.
                 self.adoption = dataclasses.replace(self.adoption, block=self._next_block(node))
@@ -200,6 +168,22 @@ class Move:
         self._enable_unit()
         self._install_forwards()
         self._save("done", phase=ADOPTED, pause_s=downtime)
+
+    def _drain(self, client_pid: int) -> None:
+        """Have the execution client's pool included before its restart. A stuck pool does not prevent the move."""
+        try:
+            self._closed = find_pool(client_pid)
+            if self._closed:
+                self._closed.close(_MAX_CLOSED_S, run=self.run)
+                self._closed.wait_for_inclusion(_DRAIN_TIMEOUT_S, clock=self.clock)
+        except (HaError, OSError) as exc:
+            sys.stderr.write(f"{exc}\n")
+
+    def _end_drain(self) -> None:
+        with contextlib.suppress(HaError, OSError):  # the rules expire
+            if self._closed:
+                self._closed.reopen(run=self.run)
+        self._closed = None
 
     def _enable_unit(self) -> None:
         """Enable the units of node and client. This reloads systemd, so it is done after the downtime."""
@@ -221,6 +205,7 @@ class Move:
         old_process.await_ports(adoption.old, clock=self.clock)
         if adoption.client:
             client_move.into_unit(adoption.client, run=self.run, clock=self.clock)
+            self._end_drain()
         systemd.start(adoption.service, run=self.run)
 
     def _roll_back(self) -> None:
@@ -274,6 +259,7 @@ class Move:
         command = [sys.executable, "-I", join(self.record_dir, _ZIPAPP), self.record_dir, "old"]
         if adoption.client and not self._client_is_back:
             client_move.into_container(adoption.client, adoption.run, run=self.run, clock=self.clock)
+            self._end_drain()
             self._client_is_back = True
         old_process.start(adoption.old, store, command, unit=old_unit(adoption.unit), run=self.run)
 
@@ -319,6 +305,8 @@ class Move:
             if is_undo:
                 self._refuse_unsuitable()
             port_forwards.remove(adoption.unit, run=self.run)
+            if client and is_undo:
+                self._drain(systemd.read_main_pid(client.service, run=self.run))
             # Not saved to disk, because that would add to the downtime.
             self.adoption = dataclasses.replace(adoption, block=self._next_block(self.new_node) or adoption.block)
         systemd.stop(adoption.service, run=self.run)

@@ -9,22 +9,19 @@ from __future__ import annotations
 import dataclasses
 import ipaddress
 import typing as t
+from collections.abc import Collection, Mapping, Sequence
 
 from .._facts.origin import Container, with_inspect_output
 from .._system.json_text import parse_json
+from .._system.process import Runner
 from .._system.procfs import LISTEN, PROC, children_of, listening_sockets_of, tcp_sockets, walk_process_tree
 from .._system.systemd import show
 from .._system.trusted_path import TrustedPath, join
 from .neighbours import Neighbourhood
+from .programs import read_program
 from .record import AdoptError
 
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Mapping, Sequence
-
-    from .._system.process import Runner
-
 ENGINES = ("docker", "podman")
-_COMPOSE = "com.docker.compose"
 _SERVICE, _SWARM_SERVICE = "com.docker.compose.service", "com.docker.swarm.service.name"
 # Docker answers DNS queries of containers at this address, from a socket in their network.
 _ENGINE_ADDRESS = "127.0.0.11"
@@ -67,11 +64,7 @@ def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPa
         "gateway_ports": sorted({*(sock.port for sock in at_gateway), *published} - engine_ports),
         "gateways": gateways,
         "names": names,
-        "subnets": sorted(
-            str(ipaddress.ip_interface(f"{network['IPAddress']}/{network['IPPrefixLen']}").network)
-            for network in networks.values()
-            if network.get("IPPrefixLen")
-        ),
+        "subnets": subnets_of(node_container),
         "host_gateway": host_gateway,
         "swarm_service": _labels(node_container).get(_SWARM_SERVICE),
         "containers": [
@@ -88,12 +81,17 @@ def read_network(pid: int, container: Container, *, run: Runner, proc: TrustedPa
         "host_connections": neighbourhood.list_host_connections(
             {port.container_port for port in container.published_ports}
         ),
-        "program": neighbourhood.read_program(pid, node_container),
+        "program": read_program(pid, node_container, proc),
     }
 
 
 def running_containers(run: Runner, engine: str = "docker") -> Sequence[Mapping[str, t.Any]]:
     return _inspect_listed(run, engine)
+
+
+def all_containers(run: Runner) -> Sequence[Mapping[str, t.Any]]:
+    """Return Docker's containers, also the stopped ones, the newest first."""
+    return _inspect_listed(run, "docker", "--all")
 
 
 def _inspect_listed(run: Runner, engine: str, *options: str) -> Sequence[Mapping[str, t.Any]]:
@@ -125,6 +123,14 @@ def read_published_ports(run: Runner, engine: str, *, without: Collection[str]) 
 def networks_of(container: Mapping[str, t.Any]) -> Mapping[str, t.Any]:
     """Return the networks of a container. One that uses the host's network has none."""
     return t.cast("Mapping[str, t.Any]", container["NetworkSettings"].get("Networks") or {})
+
+
+def subnets_of(container: Mapping[str, t.Any]) -> list[str]:
+    return sorted(
+        str(ipaddress.ip_interface(f"{network['IPAddress']}/{network['IPPrefixLen']}").network)
+        for network in networks_of(container).values()
+        if network.get("IPPrefixLen")
+    )
 
 
 def is_generated(container: Container | None, *, run: Runner) -> bool:
@@ -176,11 +182,15 @@ def dependents(container: Container | None, *, run: Runner) -> list[str]:
     """Return the Compose services that depend on a container, according to the labels of Compose 2."""
     if container is None or not container.compose_service:
         return []
-    names = set()
-    for other in running_containers(run, container.engine):
-        labels = other["Config"].get("Labels") or {}
-        # "evnode:service_started:false,reth:service_healthy:true"
-        dependencies = [entry.partition(":")[0] for entry in str(labels.get(f"{_COMPOSE}.depends_on") or "").split(",")]
-        if labels.get(f"{_COMPOSE}.project") == container.compose_project and container.compose_service in dependencies:
-            names.add(str(labels[f"{_COMPOSE}.service"]))
-    return sorted(names)
+    others = (
+        with_inspect_output(Container(entry["Id"], container.engine, None), entry)
+        for entry in running_containers(run, container.engine)
+    )
+    return sorted(
+        {
+            str(other.compose_service)
+            for other in others
+            if other.compose_project == container.compose_project
+            and container.compose_service in other.compose_dependencies
+        }
+    )

@@ -15,6 +15,7 @@ import dataclasses
 import os
 import signal
 import typing as t
+from collections.abc import Iterator, Sequence
 
 from .._facts.origin import read_cgroup
 from .._handover.node import holders
@@ -22,17 +23,11 @@ from .._node.rpc import NodeClient
 from .._system import systemd
 from .._system.as_account import NOBODY, Account, as_account, named
 from .._system.json_text import parse_json
-from .._system.procfs import PROC, executable, listening_sockets, stat_fields
-from .._system.trusted_path import join
-from .._system.wait import SYSTEM_CLOCK, wait_until
-from .record import AdoptError, ProcessId
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
-    from .._system.process import Result, Runner
-    from .._system.wait import Clock
-    from .record import OldProcess
+from .._system.process import Result, Runner
+from .._system.procfs import executable, list_ancestors, list_pids, listening_sockets, read_stat
+from .._system.trusted_path import is_within
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .record import AdoptError, OldProcess, ProcessId
 
 STOP_TIMEOUT_S = 45
 """Shutdown timeout of a node. ev-node itself gives up after 13 s."""
@@ -45,36 +40,32 @@ _PORT_CLOSE_TIMEOUT_S = 5
 
 def is_running(process: ProcessId) -> bool:
     """Return whether a process is still running. A zombie is not."""
-    fields = stat_fields(f"/proc/{process.pid}/stat")
-    return len(fields) > 19 and fields[0] not in ("Z", "X") and int(fields[19]) == process.started
+    stat = read_stat(process.pid)
+    return stat is not None and stat.state not in ("Z", "X") and stat.started == process.started
 
 
 def with_current_pids(old: OldProcess) -> OldProcess:
     """Return the old process with its current PIDs, because its container may have been restarted."""
     if not old.container or is_running(old.node):
         return old
-    for name in filter(str.isdigit, os.listdir("/proc")):
-        binary = executable(name).reported_path
-        if os.path.basename(binary) == os.path.basename(old.program) and (
-            read_cgroup(join(PROC, name, "cgroup")).container_id == old.container
-        ):
-            return dataclasses.replace(old, node=_process_id(int(name)), wrappers=tuple(_wrappers(int(name), old)))
+    for pid in list_pids():
+        name = os.path.basename(executable(pid).reported_path)
+        if name == os.path.basename(old.program) and read_cgroup(pid).container_id == old.container:
+            return dataclasses.replace(old, node=_process_id(pid), wrappers=tuple(_wrappers(pid, old)))
     return old
 
 
 def _wrappers(pid: int, old: OldProcess) -> Iterator[ProcessId]:
     """Yield the parents of a process in its container, nearest first."""
-    while True:
-        fields = stat_fields(f"/proc/{pid}/stat")
-        pid = int(fields[1]) if len(fields) > 1 else 0
-        if not pid or read_cgroup(join(PROC, str(pid), "cgroup")).container_id != old.container:
+    for parent in list_ancestors(pid):
+        if read_cgroup(parent).container_id != old.container:
             return
-        yield _process_id(pid)
+        yield _process_id(parent)
 
 
 def _process_id(pid: int) -> ProcessId:
-    fields = stat_fields(f"/proc/{pid}/stat")
-    return ProcessId(pid, int(fields[19]) if len(fields) > 19 else 0)
+    stat = read_stat(pid)
+    return ProcessId(pid, stat.started if stat else 0)
 
 
 def disable_restart(old: OldProcess, *, run: Runner) -> None:
@@ -239,7 +230,7 @@ def _containers(old: OldProcess, run: Runner) -> Iterator[dict[str, t.Any]]:
 def _refuse_unreachable(old: OldProcess, home: str, moved_to: str) -> None:
     """Raise AdoptError unless the old account can access its home, binary and working directory."""
     account, needed = Account(old.uid, old.gid, old.groups), (os.path.dirname(home), old.program, old.directory)
-    inside = [path for path in needed if f"{path}/".startswith(f"{home}/")]
+    inside = [path for path in needed if is_within(path, home)]
     outside = [path for path in needed if path not in inside]
     # The old account cannot enter the home while it is at the unit's path.
     missing = [path for path in inside if not os.access((moved_to or home) + path[len(home) :], os.X_OK)]

@@ -12,19 +12,15 @@ from __future__ import annotations
 
 import os
 import re
-import typing as t
+from collections.abc import Collection, Mapping, Sequence
 
 from .._system import files, systemd, unit_writer
 from .._system.errors import HaError
 from .._system.paths import UNITS
+from .._system.process import Runner
 from .._system.service_names import forward_prefix
 from .._system.trusted_path import join
 from .._system.unit_writer import Command
-
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Mapping, Sequence
-
-    from .._system.process import Runner
 
 _PROXIES = ("/usr/lib/systemd/systemd-socket-proxyd", "/lib/systemd/systemd-socket-proxyd")
 
@@ -44,8 +40,8 @@ def install(
 ) -> None:
     """Forward each address in ``forwards`` to its target. Both are ``host:port``.
 
-    Only this host and ``subnets`` may connect, except to the addresses that the container had ``published``. The record
-    of an earlier version has no subnets, and admits every container.
+    Only this host and ``subnets`` may connect, except to the addresses that the container had ``published``. Without
+    any subnets, every container may.
     """
     refuse_missing(forwards)
     proxy = str(_find_proxy())

@@ -14,29 +14,26 @@ import dataclasses
 import os
 import time
 import typing as t
+from collections.abc import Mapping, Sequence
 
+from .._facts.origin import Origin
 from .._facts.port import Target, connect, find_unresponsive
 from .._node.rpc import RpcError
 from .._node.signer import Signer, verify_passphrase
 from .._system import tree, trust
 from .._system.as_account import account, write_file
 from .._system.as_user import temporary_home
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .._types.compose import Services
 from . import client as adopt_client
 from . import install, old_process, port_forwards
 from .client import ClientPlan
 from .install import ProcessPlan
 from .read import old_file
 from .record import ADOPTING, AdoptError, Adoption, OldProcess
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
-    from .._facts.origin import Origin
-    from .._system.process import Runner
-    from .._system.wait import Clock
 
 _CONNECT_TIMEOUT_S = 5.0
 # Thresholds for a stalled chain, as in preflight: in seconds, and in block intervals.
@@ -68,6 +65,7 @@ class Plan(ProcessPlan):
     """The networks of the old containers, from which the forwards may be used."""
     published: Sequence[str] = ()
     compose_undo: Sequence[str] = ()
+    compose_edits: Mapping[str, Services] = dataclasses.field(default_factory=dict)
 
 
 def from_options(unit: str, plan: Mapping[str, t.Any], secrets: Mapping[str, str]) -> Plan:
@@ -140,6 +138,7 @@ def prepare(plan: Plan, directory: TrustedPath, *, run: Runner = _run) -> Adopti
         subnets=tuple(plan.subnets),
         compose=tuple(plan.compose),
         compose_undo=tuple(plan.compose_undo),
+        compose_edits=plan.compose_edits,
         published=tuple(plan.published),
     )
 

@@ -15,24 +15,47 @@ import typing as t
 
 from .._facts import origin as _origin
 from .._facts import strays
+from .._facts.origin import Origin
 from .._facts.wrapper import node_variables
-from .._system import procfs, systemd
+from .._system import procfs, systemd, tools
 from .._system.as_account import Account, inside, read_file
-from .._system.paths import CONFIG_DIR, STATE_DIR
+from .._system.files import closing_fd
+from .._system.host_firewall import find_firewall, list_unruled_ports
+from .._system.paths import CONFIG_DIR, PROXY_DIR, STATE_DIR
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import join
-from . import compose
+from . import compose, compose_record
 from .client_read import read_client
 from .network import ENGINES, containers_mounting, dependents, is_generated, read_network
 from .record import ADOPTED, RETURNED, AdoptError, load, record_directory
 
-if t.TYPE_CHECKING:
-    from .._facts.origin import Origin
-    from .._system.process import Runner
-
 # Error messages of different Docker versions for a file that is missing in a container.
 _MISSING = ("no such file", "could not find", "no such container:path")
 _CAP_DAC_OVERRIDE = 1 << 1
+
+
+def read_with_projects(unit: str, *, with_node: bool, edits_compose: bool, run: Runner = _run) -> dict[str, t.Any]:
+    """Return what ``read`` does, and the Compose projects that a run may have to change."""
+    facts, directory = read(unit, with_node=with_node, run=run), record_directory(STATE_DIR, unit)
+    components = [each for each in (facts, facts.get("client")) if each and each.get("origin")]
+    moving = [each["origin"]["container"] for each in components]
+    containers = list(moving)
+    containers += [
+        other["container"] for each in components for other in (each.get("network") or {}).get("containers", ())
+    ]
+    names = {each["compose_project"] for each in containers if each and each["engine"] == "docker"} - {None}
+    names |= {*(facts["adoption"] or {}).get("compose_edits", ())}
+    names |= {step["project"]["name"] for step in compose_record.read_changes(directory).undo}
+    firewall = find_firewall(run=run)
+    published = [port["host_port"] for each in moving if each for port in each["published_ports"]]
+    return {
+        **facts,
+        "compose": compose_record.read_facts(directory, names if edits_compose else (), run=run),
+        "firewall": firewall,
+        "unruled_ports": list_unruled_ports(firewall, published, run=run),
+        "has_nft": tools.find("nft") is not None,
+    }
 
 
 def read(unit: str, *, with_node: bool = True, run: Runner = _run) -> dict[str, t.Any]:
@@ -52,6 +75,7 @@ def read(unit: str, *, with_node: bool = True, run: Runner = _run) -> dict[str, 
     if adoption:
         facts["adoption"].update(old=adoption.old.name, before=adoption.home.before, after=adoption.home.after)
         facts["adoption"].update(compose=adoption.compose, compose_undo=compose.list_undo_lines(adoption))
+        facts["adoption"]["compose_edits"] = adoption.compose_edits
         if client := adoption.client:
             facts["adoption"]["client"] = {
                 "units": [each.service for each in client.components],
@@ -62,6 +86,7 @@ def read(unit: str, *, with_node: bool = True, run: Runner = _run) -> dict[str, 
         if adoption.phase in (ADOPTED, RETURNED):
             facts["adoption"]["compose_problem"] = compose.find_problem(adoption, run=run)
         facts["adoption"]["has_remains"] = os.path.isdir(join(CONFIG_DIR, unit))
+        facts["adoption"]["has_proxy"] = os.path.isdir(join(PROXY_DIR, unit))
     if service.get("ActiveState") == "active" or not with_node:
         return facts
     facts["nodes"] = [node for node in strays.find(unit, run=run) if node["aggregator"] is not False]
@@ -146,11 +171,8 @@ def _read_as(pid: int, path: str) -> bytes | None:
 def _read_in_root(pid: int, path: str) -> bytes | None:
     """Root opens the root directory, because the process's account cannot if its binary has capabilities."""
     rights = rights_of(pid)
-    root = os.open(f"/proc/{pid}/root", os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)
-    try:
+    with closing_fd(os.open(f"/proc/{pid}/root", os.O_PATH | os.O_DIRECTORY | os.O_CLOEXEC)) as root:
         return inside(rights, f"/proc/self/fd/{root}", lambda: read_file(rights, path), stream=root)
-    finally:
-        os.close(root)
 
 
 def _neighbours(origin: Origin, run: Runner) -> list[str]:

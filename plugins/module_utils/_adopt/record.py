@@ -10,15 +10,15 @@ It is saved before each step, so that the next process knows whether to finish o
 from __future__ import annotations
 
 import dataclasses
-import json
 import typing as t
 
+from .._records.store import Record
 from .._system.errors import HaError
-from .._system.files import read_bytes, write_atomic
 from .._system.trusted_path import TrustedPath, join
 
 if t.TYPE_CHECKING:
     from .._types.adoption import Peer
+    from .._types.compose import Services
 
 RECORD = "record.json"
 # The phases. In ADOPTING and RETURNING, the unit of the move is running, or will be after a reboot.
@@ -173,7 +173,9 @@ class Adoption:
     compose: tuple[str, ...] = ()
     """What has to be added to the Compose files: for each project, a sentence and the lines."""
     compose_undo: tuple[str, ...] = ()
-    """The same for the undo. Versions up to 1.4.0 did not record it."""
+    """The same for the undo. Empty if it was not recorded."""
+    compose_edits: t.Mapping[str, Services] = dataclasses.field(default_factory=dict)
+    """``compose`` as data, by project. Empty if only the operator can make the changes."""
     published: t.Sequence[str] = ()
     """The addresses in ``forwards`` at which the old containers had published a port."""
     peers: t.Sequence[Peer] = ()
@@ -191,10 +193,10 @@ def record_directory(state_dir: TrustedPath, unit: str) -> TrustedPath:
 
 def load(path: TrustedPath) -> Adoption | None:
     """Return the record in a directory, None if there is none."""
-    content = read_bytes(join(path, RECORD))
-    if content is None:
-        return None
-    values: dict[str, t.Any] = json.loads(content)
+    return _RECORD.read(path)
+
+
+def _from_fields(values: dict[str, t.Any]) -> Adoption:
     block, client = values["block"], values.get("client")
     return Adoption(
         **{
@@ -205,6 +207,9 @@ def load(path: TrustedPath) -> Adoption | None:
             **{name: tuple(values.get(name, ())) for name in ("compose", "compose_undo", "published", "peers")},
         }
     )
+
+
+_RECORD = Record(RECORD, _from_fields)
 
 
 def _load_client(values: dict[str, t.Any]) -> OldClient:
@@ -224,11 +229,11 @@ def _common_fields(values: dict[str, t.Any]) -> dict[str, t.Any]:
 def save(path: TrustedPath, adoption: Adoption, **changes: t.Any) -> Adoption:
     """Write the record with some values changed, and return it once it is on disk."""
     adoption = dataclasses.replace(adoption, **changes)
-    write_atomic(join(path, RECORD), json.dumps(dataclasses.asdict(adoption)).encode(), mode=0o600)
+    _RECORD.write(path, adoption)
     return adoption
 
 
 def read_phase(state_dir: TrustedPath, unit: str) -> str | None:
-    """Return the phase of a unit's adoption, None if it was never adopted."""
-    adoption = load(record_directory(state_dir, unit))
+    """Return the phase of a unit's adoption, None if it was never adopted. A damaged record stops only its undo."""
+    adoption = _RECORD.find(record_directory(state_dir, unit))
     return adoption.phase if adoption else None

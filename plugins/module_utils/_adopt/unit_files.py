@@ -10,18 +10,18 @@ Their names come from the old process's command line, and its account must not c
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import sys
 from collections.abc import Iterator, Sequence
 
+from .._records.store import Record, texts
 from .._system import files
 from .._system.image_root import root_of
 from .._system.trusted_path import TrustedPath, UntrustedPathError, join, require_trusted
 from .record import RECORD, RETURNED, AdoptError, load
 
 # Lists what a run is writing. If the run was killed, the next one removes it.
-_UNFINISHED = "unfinished.json"
+_UNFINISHED = Record("unfinished.json", texts, remedy="Remove it")
 
 
 def refuse_existing(record_dir: TrustedPath, paths: Sequence[str]) -> None:
@@ -40,8 +40,8 @@ def claim(record_dir: TrustedPath, paths: Sequence[str]) -> Iterator[None]:
     refuse_existing(record_dir, paths)
     remove(_left_behind(record_dir))
     files.make_dirs(record_dir, mode=0o700)
-    marker = join(record_dir, _UNFINISHED)
-    files.write_atomic(marker, json.dumps(list(paths)).encode(), mode=0o600)
+    marker = _UNFINISHED.path(record_dir)
+    files.write_atomic(marker, _UNFINISHED.encode(list(paths)), mode=0o600)  # its time counts, so it is always written
     try:
         yield
     except BaseException:
@@ -60,21 +60,18 @@ def remove(paths: Sequence[str]) -> None:
             sys.stderr.write(f"{directory}/{name} was not removed. {exc}\n")  # a rollback has to finish anyway
             continue
         files.remove_temp_files(path)
-        if os.path.isdir(path) and not os.path.islink(path):
-            files.remove_tree(path)
-        else:
-            files.remove_files([path])
+        files.remove_path(path)
 
 
 def _left_behind(record_dir: TrustedPath) -> list[str]:
     """Return the paths that a killed run left behind. Once it has saved its record, they belong to the move instead.
 
-    Earlier versions also left the client's libraries on the host after a rollback.
+    The client's libraries count too, if they are still there after an undo.
     """
-    marker, record = join(record_dir, _UNFINISHED), join(record_dir, RECORD)
-    adoption, content = load(record_dir), files.read_bytes(marker)
+    marker, record = _UNFINISHED.path(record_dir), join(record_dir, RECORD)
+    adoption, content = load(record_dir), _UNFINISHED.read(record_dir)
     client = adoption.client if adoption and adoption.phase == RETURNED else None
     left: list[str] = [root_of(client.unit)] if client else []
     if content is None or (adoption and os.stat(record).st_mtime_ns >= os.stat(marker).st_mtime_ns):
         return left
-    return [*left, *json.loads(content)]
+    return [*left, *content]

@@ -20,28 +20,30 @@ import stat
 import subprocess
 import time
 import typing as t
+from collections.abc import Iterator, Mapping
 
 from .._facts import client_unit
 from .._facts.status import StatusQuery, collect
-from .._member import incomplete_copy, pause
+from .._member import disks, incomplete_copy, pause
 from .._member.isolated_node import recorded_data_in_home
 from .._member.store import locate
 from .._node import version
+from .._records import lock
 from .._store_copy import archive, checkpoint, estimate, transfer
-from .._system import disk, lock, systemd
+from .._system import disk, systemd
 from .._system.as_account import as_account
-from .._system.files import FileError, fsync_dir, make_dirs, read_bytes, write_atomic
+from .._system.files import FileError, closing_fd, fsync_dir, make_dirs, read_bytes, write_atomic
 from .._system.paths import RUNTIME_DIR, STATE_DIR, lock_path
 from .._system.process import capped_output_file, read_capped_output
 from .._system.process import run as _run
 from .._system.service_account import service_account
-from .._system.trusted_path import TrustedPath, join, require_trusted
+from .._system.trusted_path import TrustedPath, is_within, join, parent, require_trusted
+from .._upgrade.backups import abandoned_name
 from . import manifest as backup_files
-from .manifest import DATA, BackupError
+from . import software
+from .manifest import DATA, SOFTWARE, BackupError
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping
-
     from .._member.member import Client
     from .._store_copy.archive import Directory
     from .._types.backup import HaltedBlock
@@ -54,13 +56,17 @@ _PEER_ID_DIGITS = 8
 
 
 class Backup(t.NamedTuple):
-    """A backup in progress. ``directory`` contains all backups, and ``run`` identifies the run that writes this one."""
+    """A backup in progress. ``directory`` contains all backups, and ``run`` identifies the run that writes this one.
+
+    ``address`` is the member's.
+    """
 
     profile: Mapping[str, t.Any]
     client: Client | None
     directory: str
     run: str
     timeout: float
+    address: str = ""
 
     @property
     def unit(self) -> str:
@@ -82,15 +88,33 @@ class Backup(t.NamedTuple):
     def stores(self) -> list[Directory]:
         return transfer.directories(self.profile, self.client.unit if self.client else "")
 
+    def estimate_software(self) -> int:
+        return software.estimate_size(self.profile, self.client, self.address)
+
+
+def _refuse_to_fill_disk(backup: Backup, size: int) -> None:
+    """Nothing deletes a backup, so it must not bring a disk of the member to the limit of the finding disk-full."""
+    paths = [*(store.path for store in backup.stores()), *disks.read_directories(backup.unit).paths]
+    device = disk.device_of(backup.directory)
+    shared = disks.find_fullest(path for path in paths if disk.device_of(path) == device)
+    if shared and shared["free"] - size < (limit := disks.low_limit(shared)):
+        raise BackupError(
+            f"The backup needs {size >> 20} MiB on the disk with {shared['path']}, which has {shared['free'] >> 20} "
+            f"MiB free, and has to keep {int(limit) >> 20} MiB for the node. Move or delete old backups, or set "
+            "evnode_backup_dir to a directory on another disk"
+        )
+
 
 def check_feasible(backup: Backup, stop: StopPolicy) -> str:
     """Return the expected size and stop as text. Raises HaError if the backup would fail for time or space."""
     stores = backup.stores()
     _refuse_data_outside_the_store(backup)
     estimates = estimate.check_source(stores, stop)
-    size = sum(part.total_bytes for part in estimates) - (disk.allocated_bytes(backup.partial) or 0)
+    size = sum(part.total_bytes for part in estimates) + backup.estimate_software()
+    size -= disk.allocated_bytes(backup.partial) or 0
     checkpoints = {store.path: part.checkpoint_bytes for store, part in zip(stores, estimates) if part.checkpoint_bytes}
     backup_files.require_space({backup.directory: size, **checkpoints})
+    _refuse_to_fill_disk(backup, size)
     return estimate.describe(estimates, stop)
 
 
@@ -100,7 +124,7 @@ def copy_live(backup: Backup) -> None:
     directory = require_trusted(backup.directory)
     make_dirs(directory, mode=0o700)
     with _exclusive(backup):
-        _remove_tree(join(directory, f".{backup.unit}.partial"))  # its name up to version 1.1.0
+        _remove_tree(join(directory, abandoned_name(backup.unit)))
         _remove_tree(backup.partial)
         _make_private_directory(backup.partial, 0, 0)
         # The checkpoint takes every file that is newer than this one.
@@ -137,8 +161,10 @@ def add_checkpoint(backup: Backup, stop: StopPolicy) -> float:
 def copy_halted(backup: Backup, block: HaltedBlock, *, check: bool) -> None:
     """Copy the data of a stopped node in one pass. The node is never started, but a resume aborts the copy."""
     _refuse_data_outside_the_store(backup)
-    size = sum(map(estimate.measure_size, backup.stores())) - (disk.allocated_bytes(backup.partial) or 0)
+    size = sum(map(estimate.measure_size, backup.stores())) + backup.estimate_software()
+    size -= disk.allocated_bytes(backup.partial) or 0
     backup_files.require_space({backup.directory: size})
+    _refuse_to_fill_disk(backup, size)
     if check:
         return
     with contextlib.ExitStack() as stack:
@@ -181,6 +207,16 @@ def _client_paused(client: Client, limit_s: int) -> Iterator[None]:
     pause.start_client(client)
 
 
+def add_software(backup: Backup) -> software.Saved:
+    """Add the binaries and the chain file. The result contains secrets."""
+    directory = join(backup.partial, SOFTWARE)
+    with _exclusive(backup):
+        _require_own(backup)
+        _remove_tree(directory)
+        make_dirs(directory, mode=0o700)
+        return software.save(directory, backup.profile, backup.client, backup.address)
+
+
 def finish(backup: Backup, manifest: Mapping[str, t.Any], files: Mapping[str, bytes]) -> dict[str, t.Any]:
     """Add configuration, manifest and checksums, and name the backup. Return ``path``, ``height`` and ``sha256``."""
     node, now = backup.profile, time.gmtime()
@@ -188,9 +224,9 @@ def finish(backup: Backup, manifest: Mapping[str, t.Any], files: Mapping[str, by
         _require_own(backup)
         block = json.loads(read_bytes(join(backup.work_dir, "block.json")) or b"")
         for name, content in files.items():
-            part, _slash, file_name = name.partition("/")
-            make_dirs(join(backup.partial, part), mode=0o700)
-            write_atomic(join(backup.partial, part, file_name), content, mode=0o600)
+            target = join(backup.partial, *name.split("/"))
+            make_dirs(parent(target), mode=0o700)
+            write_atomic(target, content, mode=0o600)
         facts = {
             "created": time.strftime("%Y-%m-%dT%H:%M:%SZ", now),
             **block,
@@ -247,6 +283,7 @@ def _copy_into(target: int, store: Directory, timeout: float, changed: bool) -> 
     environment = {"PATH": os.environ["PATH"], "SSH_ORIGINAL_COMMAND": "changed" if changed else "everything"}
     with capped_output_file() as log:  # without O_TMPFILE, a temporary file here needs a path that only root can use
         argv = ["/bin/sh", "-c", transfer.render_send_script(store)]
+        # pylint: disable-next=ansible-bad-function
         with subprocess.Popen(argv, cwd="/", env=environment, stdout=subprocess.PIPE, stderr=log) as tar:
             try:
                 stream = archive.Stream(t.cast("t.IO[bytes]", tar.stdout).fileno(), timeout)
@@ -274,7 +311,7 @@ def _refuse_data_outside_the_store(backup: Backup) -> None:
     store = locate(str(backup.profile["db_path"]))
     for name in recorded_data_in_home(join(STATE_DIR, backup.unit)):
         path = os.path.join(backup.profile["home"], name)
-        if not f"{path}/".startswith(f"{store}/"):
+        if not is_within(path, store):
             raise BackupError(
                 f"The application keeps its own data in {path}, outside the block store, so the backup would be "
                 "incomplete. Stop a follower and archive its whole home instead"
@@ -297,13 +334,8 @@ def _exclusive(backup: Backup) -> Iterator[None]:
         yield
 
 
-@contextlib.contextmanager
-def _opened(directory: TrustedPath) -> Iterator[int]:
-    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-    try:
-        yield descriptor
-    finally:
-        os.close(descriptor)
+def _opened(directory: TrustedPath) -> t.ContextManager[int]:
+    return closing_fd(os.open(directory, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC))
 
 
 def _remove_tree(directory: TrustedPath) -> None:

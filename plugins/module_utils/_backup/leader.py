@@ -6,9 +6,9 @@
 
 from __future__ import annotations
 
-from .._da_monitor.repair_unit import find_untested_change
-from .._member.drain import begin_drain, plan_drain
+from .._drain.drain import begin_drain, plan_drain
 from .._member.member import Member
+from .._self_repair.repair_unit import find_untested_change
 from .manifest import BackupError
 
 

@@ -26,6 +26,11 @@ MANIFEST, CHECKSUMS = "manifest.json", "SHA256SUMS"
 CONFIG, SECRETS = "config", "secrets"
 DATA = ("store", "client")
 """The directories with the node's block store and with the execution client's data."""
+VAULT = "secrets.tar.gz.vault"
+MAX_VAULT_BYTES = 32 << 20
+SOFTWARE = "software"
+NODE_BINARY, NODE_LIBRARIES, CLIENT_BINARY, CHAIN_FILE = "node", "node-libraries.tar", "client", "chain.json"
+"""Files in ``SOFTWARE``. It also has reth's settings, and an archive of each unit's root directory."""
 
 _MAX_FILE_SIZE = 1 << 60
 _MAX_DEPTH = 100  # far below Python's recursion limit

@@ -15,13 +15,13 @@ of a header that the node has seen included, which no stranger can remove.
 from __future__ import annotations
 
 import functools
+import time
 import typing as t
 from collections.abc import Collection
 from concurrent.futures import ThreadPoolExecutor
 
 from .._node import da_client
 from .._node.da_blobs import header_height, is_readable, read_blobs, read_head
-from .._system.wait import SYSTEM_CLOCK, Clock
 
 BLOB_TIMEOUT_S = 60.0  # as in ev-node: a light node fetches the blobs from its peers
 _PARALLEL_REQUESTS = 8
@@ -57,7 +57,6 @@ def scan(
     seconds: float,
     included: Included | None = None,
     ignored: Collection[tuple[int, int]] = (),
-    clock: Clock = SYSTEM_CLOCK,
 ) -> Scan:
     """Continue a scan of the header namespace (hex) up to the DA head, or for about ``seconds``.
 
@@ -66,7 +65,7 @@ def scan(
     next_height, highest, unreadable = start.next_height, start.highest_block, start.unreadable_blobs
     found_at = start.found_at
     head = error = None
-    deadline = clock.monotonic() + seconds
+    deadline = time.monotonic() + seconds
     read = functools.partial(_read_da_height, settings, namespace, chain_id, ignored)
     try:
         head = read_head(settings)
@@ -79,9 +78,9 @@ def scan(
                     f"the header of block {included.block} at DA height {included.da_height} has a format that this "
                     "release of the collection cannot read, so upgrade the collection"
                 )
-            deadline = clock.monotonic() + seconds  # a slow DA node must not keep the scan from starting
+            deadline = time.monotonic() + seconds  # a slow DA node must not keep the scan from starting
         with ThreadPoolExecutor(_PARALLEL_REQUESTS) as pool:
-            while next_height <= head and clock.monotonic() < deadline:
+            while next_height <= head and time.monotonic() < deadline:
                 for block, count in pool.map(read, range(next_height, min(next_height + _PARALLEL_REQUESTS, head + 1))):
                     if block > highest:
                         highest, found_at = block, next_height

@@ -18,31 +18,34 @@ import subprocess
 import typing as t
 
 from .._clients.closed_ports import open_ports
+from .._execution_client import install
+from .._execution_client.source import read_chain_file
 from .._facts.da import request_unprivileged
-from .._member import incomplete_copy, mode
+from .._facts.store_layout import find_reason_for_link
+from .._member import incomplete_copy, mode, store_directory
 from .._member.pause import start_client
-from .._member.store import Store, locate
+from .._member.store import Store, is_store_directory, list_unlinked, locate, member_path
+from .._member.unit_needs import UnitNeeds
 from .._node import signer
 from .._node.da_client import DaSettings
 from .._node.da_progress import included_height
 from .._node.rpc import NodeClient, RpcError
-from .._operations import binary_export, states
+from .._operations import binary_export, unit_states
 from .._store_copy import transfer
-from .._system import disk, systemd
+from .._store_copy.archive import Directory
+from .._system import bundled_libraries, disk, image_root, systemd
 from .._system.as_account import with_account
-from .._system.files import sha256_file
+from .._system.files import open_regular, sha256_file
 from .._system.procfs import boot_id
 from .._system.service_account import service_account
-from .._system.trusted_path import TrustedPath, join
+from .._system.trusted_path import TrustedPath, join, require_trusted
 from .._system.wait import wait_until
 from .._types.mode import Mode
 from . import full_nodes, published, verify
-from .manifest import DATA, BackupError
+from .manifest import DATA, NODE_BINARY, NODE_LIBRARIES, BackupError
 from .restore_clients import refuse_clients
+from .restore_execution import install_stopped_client, read_saved_client, software_path, target_of
 from .restore_plan import COPIED, DONE, REBOOTED, Plan, locked, write_record
-
-if t.TYPE_CHECKING:
-    from .._store_copy.archive import Directory
 
 T = t.TypeVar("T")
 
@@ -52,23 +55,41 @@ _RPC_TIMEOUT_S = 10.0
 
 
 def install_data(plan: Plan) -> bool:
-    """Create the account, and install the binary and the chain data. Return whether anything changed."""
-    member, node = plan.member, plan.node
+    """Create the accounts, and install the binaries and the chain data. Return whether anything changed."""
+    member = plan.member
     with locked(plan) as record:
         if plan.mode == Mode.SINGLE:
             return False
         write_record(plan, record)
         if record.needs_data:
             _stop_node(plan)
-        prepared = states.prepare_host(member, False)
+        prepared = unit_states.prepare_host(member, False)
         if not prepared.returned["has_program"]:
-            binary_export.install(node["binary"], service_account(node), node["binary_sha256"], unit=member.unit)
+            _install_binary(plan)
         if record.needs_data:
+            if NODE_LIBRARIES in plan.saved_files:
+                _install_libraries(plan)
+            if plan.installs_client:
+                install_stopped_client(plan)
             if plan.backup_id:
                 _copy_data(plan, only_client=record.phase == REBOOTED)
                 _require_operators_binary(plan)
             write_record(plan, record._replace(phase=COPIED, boot_id=boot_id()))
     return record.needs_data or bool(prepared.changes) or not prepared.returned["has_program"]
+
+
+def _install_binary(plan: Plan) -> None:
+    node, owner = plan.node, service_account(plan.node)
+    if NODE_BINARY in plan.saved_files:
+        binary_export.install_copy(software_path(plan, NODE_BINARY), node["binary"], owner, node["binary_sha256"])
+    else:
+        binary_export.install(node["binary"], owner, node["binary_sha256"], unit=plan.member.unit)
+
+
+def _install_libraries(plan: Plan) -> None:
+    directory = require_trusted(bundled_libraries.library_dir(plan.node["binary"]))
+    with open_regular(software_path(plan, NODE_LIBRARIES)) as archive:
+        image_root.unpack(archive.fileno(), directory, service_account(plan.node).gid, directories=())
 
 
 def _require_operators_binary(plan: Plan) -> None:
@@ -94,7 +115,11 @@ def _copy_data(plan: Plan, *, only_client: bool) -> None:
     incomplete_copy.mark(plan.member.state, plan.node["db_path"])
     if client:
         systemd.stop(client.service, timeout=_STOP_TIMEOUT_S)
-    stores = list(zip(transfer.directories(plan.node, client.unit if client else ""), DATA))
+    # A chain file in the data directory has been compared with the backup's, and may have later rules.
+    has_rules = plan.software and plan.software["timestamp"] is not None
+    chain_file = read_chain_file(client.unit) if client and has_rules else None
+    kept = [chain_file.path] if chain_file else []
+    stores = list(zip(transfer.directories(plan.node, client.unit if client else "", kept), DATA))
     for store, name in stores[1:] if only_client else stores:
         _copy_store(join(backup, name), store, plan.copy_timeout)
         transfer.flush(store.path, store.account, plan.copy_timeout)
@@ -106,6 +131,7 @@ def _copy_store(source: TrustedPath, store: Directory, timeout: float) -> None:
     # Some FUSE mounts report no allocated blocks for any file, and tar would then send only holes.
     sparse = ["--sparse"] if disk.allocated_bytes(source) else []
     argv = ["tar", "--create", "--format=gnu", *sparse, "--hard-dereference", "--file=-", "-C", source, "."]
+    # pylint: disable-next=ansible-bad-function
     with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as tar:
         try:
             size = transfer.receive(store, t.cast("t.IO[bytes]", tar.stdout), timeout, 0, False)
@@ -129,14 +155,19 @@ def start_full_node(plan: Plan) -> bool:
             key = signer.Signer(node["binary"], key_file, node["passphrase_file"], node["user"])
             signer.verify_passphrase(key._replace(rights=service_account(node)))
         # The unit first. The mode link revives the links in a restored home, and the operator's unit would sign.
-        changes = [*states.install_unit(member, False).changes]
+        changes = [*unit_states.install_unit(member, False).changes]
         changed = mode.switch(plan.config_dir, member.unit, "follower", state_dir=plan.state_dir).changed
-        _store(plan).relink()
+        store = _store(plan)
+        store.relink()
+        if is_store_directory(store.db_path):
+            _protect_again(store)
         with refuse_clients(plan):
-            if plan.execution_client:
+            if plan.installs_client:
+                changes += install.install(read_saved_client(plan), target_of(plan))
+            elif plan.execution_client:
                 start_client(plan.execution_client)
             systemd.reset_failed(member.service)
-            changes += states.run_as_follower(member, False).changes
+            changes += unit_states.run_as_follower(member, False).changes
             _wait_for_height(plan, max(plan.height, 1), "load the restored blocks")
         # Only now, so that its ports are closed after a reboot too.
         if systemd.show(member.service, ["UnitFileState"]).get("UnitFileState") != "enabled":
@@ -247,11 +278,21 @@ def _require_same_store(plan: Plan) -> None:
     """The sequencer opens the store at another path than the full node. On an empty one it would sign from height 1."""
     store = _store(plan)
     if store.is_linked():
-        is_same = Mode.SINGLE in store.open_modes()
+        is_same = Mode.SINGLE in store.open_modes() and not with_account(store.owner, store.db_path, list_unlinked)
     else:
-        is_same = os.path.realpath(store.db_path) == os.path.realpath(store.own)
+        is_same = os.path.realpath(store.db_path) == os.path.realpath(member_path(store.db_path))
     if not is_same:
-        raise BackupError(f"{store.db_path} does not lead to the block store {store.own}. Move it away, and run again")
+        raise BackupError(f"{store.db_path} does not lead to the block store. Move it away, and run again")
+
+
+def _protect_again(store: Store) -> None:
+    """An archive does not keep the immutable attribute, and this host may not have it."""
+    convert = (
+        store_directory.remove
+        if find_reason_for_link(store.db_path, UnitNeeds(), store.owner)
+        else store_directory.install
+    )
+    convert(store)
 
 
 def _store(plan: Plan) -> Store:

@@ -14,26 +14,27 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from .._member import mode
 from .._member.member import Client, Member
-from .._system.files import make_dirs, read_bytes, write_atomic
-from .._system.lock import wait_for_flock
+from .._records import store
+from .._records.lock import wait_for_flock
+from .._system.files import closing_fd, make_dirs
 from .._system.paths import CONFIG_DIR, STATE_DIR
 from .._system.procfs import boot_id
-from .._system.trusted_path import TrustedPath, join
+from .._system.trusted_path import TrustedPath
 from .._types.mode import Mode
 from .manifest import BackupError
 
 if t.TYPE_CHECKING:
+    from .._types.backup import SoftwarePlan
     from .._types.profile import MemberProfile
 
 STARTED, COPIED, REBOOTED, DONE = "started", "copied", "rebooted", "done"
-_RECORD = "restore.json"
 _LOCK_TIMEOUT_S = 600
 # Only the first run can check these against a blank host, so a later backup must not change them.
 _IDENTITY = ("genesis_sha256", "home", "db_path", "user", "group", "binary")
 
 
 class Plan(t.NamedTuple):
-    """Built on the controller, see ``plugin_utils/_restore``. ``environment`` and ``da`` contain secrets.
+    """Built on the controller, see ``plugin_utils/_restore``. ``environment``, ``da`` and ``software`` have secrets.
 
     ``backup_id`` is None for a member's home, which is restored in place. ``confirmed`` lists the keys of
     ``evnode_overrides``. ``cluster`` is the number of the lost cluster, and ``raft_dir`` the next one's directory.
@@ -63,6 +64,15 @@ class Plan(t.NamedTuple):
     node_ports: Sequence[int] | None = None
     """The ports of ev-node itself, if its clients have to be refused until it produces blocks."""
     ignored_headers: Sequence[tuple[int, int]] = ()
+    software: SoftwarePlan | None = None
+    address: str = ""
+    installs_client: bool = False
+    """Decided on the host: the execution client comes from the backup, unless the operator has installed one."""
+
+    @property
+    def saved_files(self) -> Sequence[str]:
+        """The names of the backup's software that may be installed."""
+        return self.software["files"] if self.software else ()
 
     @property
     def member(self) -> Member:
@@ -95,14 +105,20 @@ class Record(t.NamedTuple):
     scan_source: str | None = None
     confirmed_height: int = 0
     boot_id: str | None = None
+    client_unit: str | None = None
+    """A restore stops the execution client, which then cannot be found by its port."""
 
     @property
     def needs_data(self) -> bool:
         return self.phase in (STARTED, REBOOTED)
 
 
+_RECORD = store.Record("restore.json", Record, remedy="Restore onto a blank host")
+
+
 def new_record(plan: Plan) -> Record:
-    return Record(plan.backup_id, json.dumps([plan.node.get(key) for key in _IDENTITY]))
+    chain = json.dumps([plan.node.get(key) for key in _IDENTITY])
+    return Record(plan.backup_id, chain, client_unit=plan.client[0] if plan.client else None)
 
 
 def read_record(plan: Plan) -> Record | None:
@@ -111,12 +127,7 @@ def read_record(plan: Plan) -> Record | None:
     Raises BackupError if the host has a node that the plan must not touch.
     """
     member, wanted = plan.member, new_record(plan)
-    path = join(member.state, _RECORD)
-    content = read_bytes(path)
-    try:
-        record = None if content is None else Record(**json.loads(content))
-    except (TypeError, ValueError):
-        raise BackupError(f"{path} is damaged. Restore onto a blank host") from None
+    record = _RECORD.read(member.state)
     number = mode.cluster_number(member.unit, state_dir=plan.state_dir)
     if record is None:
         is_foreign = plan.mode != mode.ABSENT or number != 0
@@ -140,17 +151,14 @@ def read_record(plan: Plan) -> Record | None:
 
 
 def write_record(plan: Plan, record: Record) -> None:
-    write_atomic(join(plan.member.state, _RECORD), json.dumps(record._asdict()).encode(), mode=0o600)
+    _RECORD.write(plan.member.state, record)
 
 
 @contextlib.contextmanager
 def locked(plan: Plan) -> Iterator[Record]:
     """Yield the record. A step of a killed controller keeps running on the host, so wait for it first."""
     make_dirs(plan.member.state, mode=0o700)
-    descriptor = os.open(plan.member.state, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-    try:
+    with closing_fd(os.open(plan.member.state, os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)) as descriptor:
         if not wait_for_flock(descriptor, _LOCK_TIMEOUT_S):
             raise BackupError("An earlier restore is still copying data on this host. Run again later")
         yield read_record(plan) or new_record(plan)
-    finally:
-        os.close(descriptor)

@@ -21,7 +21,7 @@ import typing as t
 from .._member.secret_files import MAX_FILE_BYTES
 from .._system.files import read_bytes
 from .._system.trusted_path import TrustedPath, join, require_trusted
-from .manifest import CHECKSUMS, DATA, MANIFEST, BackupError, checksum, file_names
+from .manifest import CHECKSUMS, DATA, MANIFEST, MAX_VAULT_BYTES, SOFTWARE, VAULT, BackupError, checksum, file_names
 
 _MAX_CHECKSUMS_SIZE = 128 << 20  # a million files
 _MAX_SMALL_FILES = 64
@@ -29,7 +29,7 @@ _LINE = re.compile(rb"([0-9a-f]{64})  (.+)\n?")
 
 
 class Contents(t.NamedTuple):
-    """``id`` identifies the backup. ``files`` has everything but the chain data, by relative path."""
+    """``id`` identifies the backup. ``files`` has everything but chain data and software, by relative path."""
 
     id: str
     files: dict[str, bytes]
@@ -66,20 +66,22 @@ def read_contents(backup: TrustedPath) -> Contents:
         raise _damaged(backup, f"{missing[0]!r} is missing")
     if unlisted := sorted(present - checksums.keys()):
         raise BackupError(
-            f"The backup {backup} has extra chain data: {unlisted[0]!r} is not listed in {CHECKSUMS}. Remove that file "
+            f"The backup {backup} has an extra file: {unlisted[0]!r} is not listed in {CHECKSUMS}. Remove that file "
             "if a copy tool added it, or fetch the backup into an empty directory"
         )
     if not any(name.startswith(f"{DATA[0]}/") for name in checksums):
         raise _damaged(backup, "it has no block store")
-    files = {name: read_bytes(join(backup, *name.split("/")), max_bytes=MAX_FILE_BYTES) or b"" for name in names}
-    for name, content in files.items():
-        if hashlib.sha256(content).hexdigest() != checksums[name]:
+    files = {}
+    for name in names:
+        max_bytes = MAX_VAULT_BYTES if name == VAULT else MAX_FILE_BYTES
+        files[name] = read_bytes(join(backup, *name.split("/")), max_bytes=max_bytes) or b""
+        if hashlib.sha256(files[name]).hexdigest() != checksums[name]:
             raise _damaged(backup, f"{name!r} has the wrong checksum")
     return Contents(backup_id, files)
 
 
 def verify_data(backup: TrustedPath, file_count: int) -> None:
-    """Compare the chain data with its checksums. ``file_count`` is the manifest's."""
+    """Compare the chain data and the software with their checksums. ``file_count`` is the manifest's."""
     checksums = _read_checksums(backup)[1]
     if len(checksums) != file_count:
         raise _damaged(backup, f"it has {len(checksums)} files instead of {file_count}")
@@ -89,7 +91,7 @@ def verify_data(backup: TrustedPath, file_count: int) -> None:
 
 
 def _is_data(name: str) -> bool:
-    return name.partition("/")[0] in DATA
+    return name.partition("/")[0] in (*DATA, SOFTWARE)
 
 
 def _read_checksums(backup: TrustedPath) -> tuple[str, dict[str, str]]:

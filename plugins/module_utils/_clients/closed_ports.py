@@ -12,8 +12,8 @@ from __future__ import annotations
 import os
 import typing as t
 
-from .._member.client_proxy import proxy_table, record_path
 from .._member.member import Member
+from .._proxy.client_proxy import proxy_table, record_path
 from .._system import systemd
 from .._system.process import run
 from . import proxy, proxy_rules, proxy_units

@@ -10,13 +10,13 @@ import os
 import re
 import typing as t
 
-from .._execution_client.source import SETTINGS, SourceError, find_unit, read_environment_file
-from .._facts import client_unit, discovery
-from .._member.client_peers import FLAGS_VARIABLE, is_managed_client, read_peers
-from .._member.disks import read_directories
+from .._execution_client.source import SETTINGS, read_environment_file
+from .._facts import client_unit, unit_command
+from .._facts.find_client import find_client
 from .._member.member import Member
 from .._node.client_flags import LISTENERS, Listener, parse_flags
 from .._node.enode import derive_id
+from .._proxy.client_peers import FLAGS_VARIABLE, is_managed_client
 from .._system.as_account import Account, read_file
 from .._system.errors import HaError
 
@@ -40,10 +40,10 @@ class ExecutionUnit(t.NamedTuple):
     pid: int
     is_managed: bool
     binary: str = ""
+    arguments: t.Sequence[str] = ()
 
     def port_of(self, listener: Listener) -> int:
-        text = self.flags.get(listener.port, "")
-        return int(text) if text.isdigit() else listener.default
+        return listener.port_in(self.flags)
 
     @property
     def rpc_ports(self) -> set[int]:
@@ -65,21 +65,17 @@ class ExecutionUnit(t.NamedTuple):
         return read_file(self.account, path) or b""
 
 
-def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
-    """Return the member's client. Raise HaError, with a reason that ends a sentence, if no unit runs one."""
-    peers = read_peers(member.unit, member.state_dir)
-    recorded = peers.client_unit if peers else read_directories(member.unit).client_unit
-    try:
-        unit = named_unit or find_unit(member.execution_url("engine_url"), discovery.Host())
-    except SourceError as exc:
-        if not recorded:
-            raise HaError("it is stopped, or does not run in a systemd unit") from exc
-        unit = recorded
+def read_execution_unit(member: Member, known_unit: str) -> ExecutionUnit:
+    """Return the member's client. Raise HaError, with a reason that ends a sentence, if no unit runs one.
+
+    ``known_unit`` is empty if the caller has no result of discovery for this host.
+    """
+    unit = known_unit or find_client(member.unit, member.execution_url("eth_url"), member.execution_url("engine_url"))
     raw, _root = client_unit.read_unit(unit)
     kind, data_dir = client_unit.kind_of(raw["binary"]), client_unit.data_dir(raw["arguments_by_root"])
     if not kind or not data_dir:
         raise HaError(f"{unit}.service does not run geth or reth with --datadir; check evnode_execution_service")
-    account, is_managed = discovery.rights_of(raw["account"]), is_managed_client(unit, member.unit_dir)
+    account, is_managed = unit_command.rights_of(raw["account"]), is_managed_client(unit, member.unit_dir)
     # Such a file overrides the drop-in with the peers, and its variables may come from a container.
     for path in (name.removeprefix("-") for name in raw["unit_settings"]["environment_files"]):
         if is_managed and FLAGS_VARIABLE in read_environment_file(path, account):
@@ -94,4 +90,5 @@ def read_execution_unit(member: Member, named_unit: str) -> ExecutionUnit:
         raw["process"]["pid"] if raw["process"] else 0,
         is_managed=is_managed,
         binary=str(raw["binary"]),
+        arguments=raw["arguments_by_root"],
     )

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Replace a proxy's key that version 1.2.0 has disclosed.
+"""Replace a proxy's key that HAProxy's CLI has disclosed to local accounts.
 
 Each step ends on all members before the next begins, so every key in use is always admitted: record both keys, reload
 without the CLI and admit both, send the new key, admit only the new keys. See docs/design/clients.md#key-replacement.
@@ -14,16 +14,15 @@ import os
 import typing as t
 
 from .._facts.client_path import admits_key
-from .._member import proxy_key
-from .._member.client_proxy import Proxy, proxy_directory
 from .._member.member import Member
-from .._member.proxy_probe import has_open_cli
+from .._proxy import proxy_key
+from .._proxy.client_proxy import Proxy, proxy_directory
+from .._proxy.proxy_probe import has_open_cli
 from .._system import files
 from .._system.errors import HaError
 from .._system.wait import wait_until
 from .proxy import reload, test
-from .proxy_config import exposes_key
-from .proxy_host import has_old_key
+from .proxy_host import exposes_key, has_old_key
 
 _ADMIT_TIMEOUT_S = 15.0
 

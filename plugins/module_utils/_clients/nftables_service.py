@@ -13,9 +13,9 @@ from __future__ import annotations
 import os
 import re
 
-from .._member import client_proxy
-from .._system import files, systemd, unit_writer
-from .._system.paths import MARK
+from .._system import systemd, unit_writer
+from .._system.files import read_text
+from .._system.paths import MARK, PROXY_DIR
 from .._system.trusted_path import TrustedPath, from_unit, join
 from .._system.unit_file import list_values, service_settings, split_variable
 from .proxy_rules import RULES_FILE
@@ -30,7 +30,7 @@ _SCRIPT = 'commands=$1; shift; "$1" "$commands" || exec "$@"'
 
 def include_line() -> str:
     """nft ignores a pattern without a match, so the line can outlive the proxy."""
-    return f'include "{client_proxy.PROXY_DIR}/*/{RULES_FILE}"'
+    return f'include "{PROXY_DIR}/*/{RULES_FILE}"'
 
 
 def drop_in_path(unit_dir: TrustedPath) -> TrustedPath:
@@ -43,7 +43,7 @@ def read_drop_in() -> str | None:
     paths = [state.get("FragmentPath", ""), *state.get("DropInPaths", "").split()]
     if not os.path.isfile(paths[0]):
         return None
-    fragment, *drop_ins = (_read_text(from_unit(path)) for path in paths if os.path.basename(path) != _DROP_IN)
+    fragment, *drop_ins = (read_text(from_unit(path)) for path in paths if os.path.basename(path) != _DROP_IN)
     if any(name in _COMMANDS for text in drop_ins for name, _value in service_settings(text)):
         return None
     return render_drop_in(fragment)
@@ -79,8 +79,4 @@ def find_missing_line() -> str | None:
     state = systemd.show(SERVICE, ["ActiveState", "UnitFileState"])
     if (state.get("ActiveState") != "active" and state.get("UnitFileState") != "enabled") or read_drop_in():
         return None
-    return None if any(include_line() in _read_text(path) for path in _OPERATOR_FILES) else include_line()
-
-
-def _read_text(path: TrustedPath) -> str:
-    return (files.read_bytes(path) or b"").decode("utf-8", "replace")
+    return None if any(include_line() in read_text(path) for path in _OPERATOR_FILES) else include_line()

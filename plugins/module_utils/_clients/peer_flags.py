@@ -13,10 +13,12 @@ import re
 import typing as t
 
 from .._node.client_flags import PEERS_PORT
+from .._node.host_address import is_wildcard, listens_at, wildcard_for
 from .execution_unit import ExecutionUnit
 
 _GETH_SETTINGS = "evnode-peers.toml"
 _GETH_DIAL_RATIO = 3  # geth uses a third of its slots for dialing
+_INTERFACE_FLAG = "net-if.experimental"
 _NETWORK = re.compile(r"[0-9A-Fa-f:.]+/\d+")
 
 
@@ -47,11 +49,28 @@ def admission_flags(client: ExecutionUnit, addresses: t.Sequence[str]) -> list[s
     return flags
 
 
-def find_advice(client: ExecutionUnit, addresses: t.Sequence[str]) -> str | None:
+def _listener_flags(client: ExecutionUnit, own_address: str) -> list[str]:
+    """Return the flag that reth lacks in order to listen at its member's address. geth listens at all addresses."""
+    host = client.flags.get("addr", "0.0.0.0")
+    # Unlike ev-node, reth also accepts IPv4 connections on "::".
+    if client.kind != "reth" or listens_at(host, own_address) or (":" in host and is_wildcard(host)):
+        return []
+    return [f"--addr={wildcard_for(own_address)}"]
+
+
+def _can_set_listener(client: ExecutionUnit) -> bool:
+    """reth refuses a second address. On "::", its --netrestrict no longer matches the IPv4 peers that it admits now."""
+    return is_configurable(client) and not client.flags.keys() & {"addr", _INTERFACE_FLAG, "netrestrict"}
+
+
+def find_advice(client: ExecutionUnit, addresses: t.Sequence[str], own_address: str) -> str | None:
     """Return what the operator has to change. In geth the last of two flags wins, but reth refuses them."""
     is_overridden = is_configurable(client) and client.kind == "geth"
     flags = [] if is_overridden else admission_flags(client, addresses)
-    steps = [f"set {' '.join(flags)}"] if flags else []
+    listener = [] if _can_set_listener(client) else _listener_flags(client, own_address)
+    steps = [f"set {' '.join([*flags, *listener])}"] if flags or listener else []
+    if listener and _INTERFACE_FLAG in client.flags:
+        steps.append(f"remove --{_INTERFACE_FLAG}")
     if "disable-tx-gossip" in client.flags:
         steps.append("remove --disable-tx-gossip")
     return f"{' and '.join(steps)} in {client.unit}.service" if steps else None
@@ -73,10 +92,16 @@ def render_settings(enodes: t.Sequence[str]) -> str:
 
 
 def build_flags(
-    client: ExecutionUnit, enodes: t.Sequence[str], addresses: t.Sequence[str], *, is_trusted_only: bool
+    client: ExecutionUnit,
+    enodes: t.Sequence[str],
+    addresses: t.Sequence[str],
+    own_address: str,
+    *,
+    is_trusted_only: bool,
 ) -> list[str]:
     """Return the flags to append. ``is_trusted_only``: whether the sequencer's client admits only trusted peers."""
     if client.kind == "geth":
         return [f"--config={settings_path(client)}", *admission_flags(client, addresses)]
     restriction = ["--trusted-only"] if is_trusted_only and not client.is_trusted_only() else []
-    return [f"--trusted-peers={','.join(enodes)}", *restriction]
+    listener = _listener_flags(client, own_address) if _can_set_listener(client) else []
+    return [f"--trusted-peers={','.join(enodes)}", *restriction, *listener]

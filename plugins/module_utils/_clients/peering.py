@@ -17,9 +17,9 @@ import re
 import typing as t
 
 from .._member import mode, pause
-from .._member.client_peers import DROP_IN, FLAGS_VARIABLE, VERSION_VARIABLE, Peers, read_peers, record_path
 from .._member.member import Client, Member
 from .._node.rpc import NodeClient, RpcError
+from .._proxy.client_peers import DROP_IN, FLAGS_VARIABLE, PEERS, VERSION_VARIABLE, Peers, read_peers
 from .._system import files, systemd, unit_writer
 from .._system.as_account import read_file, write_file
 from .._system.errors import HaError, printable
@@ -53,7 +53,7 @@ def inspect_client(member: Member, client: ExecutionUnit) -> PeerHost:
         "is_managed": peer_flags.is_configurable(client),
         "enode": f"enode://{client.read_id()}@{join_address(member.me['address'], port)}" if port else None,
         "is_trusted_only": client.is_trusted_only(),
-        "advice": peer_flags.find_advice(client, _addresses(member)),
+        "advice": peer_flags.find_advice(client, _addresses(member), member.me["address"]),
     }
 
 
@@ -64,20 +64,27 @@ def _drop_in(member: Member, client_unit: str) -> TrustedPath:
 def configure(member: Member, client: ExecutionUnit, spec: PeerSpec, *, check: bool) -> list[str]:
     """Write the client's peers, and return the changes. Only a host that is not producing or voting restarts it."""
     enodes = dict(sorted(spec["enodes"].items()))
+    installed = read_peers(member.unit, member.state_dir)
+    if installed and sorted(installed.enodes.values()) == sorted(enodes.values()):
+        # Another order takes a restart of the client, which new host names must not cause.
+        names = {enode: name for name, enode in enodes.items()}
+        enodes = {names[enode]: enode for enode in installed.enodes.values()}
     for name, enode in enodes.items():
         if not _ENODE.fullmatch(enode):
             raise HaError(f"{name} reported '{printable(enode)}' as its enode. Check its execution client")
     others = [enode for name, enode in enodes.items() if name != member.name]
-    advice, version = peer_flags.find_advice(client, _addresses(member)), None
+    advice, version = peer_flags.find_advice(client, _addresses(member), member.me["address"]), None
     changes: list[str] = []
     if others and peer_flags.is_configurable(client):
-        flags = peer_flags.build_flags(client, others, _addresses(member), is_trusted_only=spec["is_trusted_only"])
+        flags = peer_flags.build_flags(
+            client, others, _addresses(member), member.me["address"], is_trusted_only=spec["is_trusted_only"]
+        )
         version = hashlib.sha256(json.dumps([flags, others]).encode()).hexdigest()[:16]
         changes += _write_settings(client, others, check) + _write_unit(member, client, flags, version, check)
     elif others:
         advice = advice or peer_flags.describe_manual_peers(client, others)
     peers = Peers(client.unit, enodes, version, advice)
-    changes += _write(record_path(member.unit, member.state_dir), json.dumps(peers._asdict()), check)
+    changes += PEERS.write(member.state, peers, check=check)
     is_spare = not member.me["sequencer"] and mode.detect(member.config_dir, member.unit, exists=False) in (
         Mode.ABSENT,
         Mode.FOLLOWER,
@@ -117,7 +124,7 @@ def _write(path: TrustedPath, text: str, check: bool) -> list[str]:
     if files.read_bytes(path) == text.encode():
         return []
     if not check:
-        files.make_dirs(parent(path), mode=0o755 if path.endswith(DROP_IN) else 0o700)
+        files.make_dirs(parent(path), mode=0o755)
         files.write_atomic(path, text.encode(), mode=os.stat(path).st_mode if os.path.exists(path) else 0o644)
     return [f"write {path}"]
 
@@ -152,5 +159,5 @@ def remove(member: Member, *, check: bool) -> list[str]:
             files.remove_empty_dir(parent(drop_in))
         systemd.daemon_reload()
         disabled = Peers(peers.client_unit, {}, None, None, is_enabled=False)
-        _write(record_path(member.unit, member.state_dir), json.dumps(disabled._asdict()), check)
+        PEERS.write(member.state, disabled)
     return [f"remove the peers of {peers.client_unit}.service"]

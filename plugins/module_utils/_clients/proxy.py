@@ -10,8 +10,6 @@ reaches all the others, before any of them is enabled.
 
 from __future__ import annotations
 
-import ipaddress
-import json
 import os
 import pwd
 import signal
@@ -19,62 +17,48 @@ import time
 import typing as t
 
 from .._facts.client_path import are_rules_loaded, find_closed_ports, query_proxy
-from .._member import client_proxy, proxy_key
-from .._member.client_proxy import Proxy, proxy_directory, proxy_table, proxy_user, read_proxy, record_path
 from .._member.member import Member
-from .._member.proxy_probe import ProxyError, is_waiting_for_leader, probe_client_ports
+from .._proxy import client_proxy, proxy_key
+from .._proxy.client_proxy import (
+    PROXY_RECORD,
+    ROUTES,
+    Proxy,
+    Routes,
+    proxy_directory,
+    proxy_table,
+    proxy_user,
+    read_proxy,
+    record_path,
+    socket_unit,
+)
+from .._proxy.proxy_probe import ProxyError, is_waiting_for_leader, probe_client_ports, read_leader_checks
 from .._system import files, systemd, tools
 from .._system.accounts import create_account
 from .._system.errors import HaError, printable
 from .._system.nftables import delete_table, load_rules
+from .._system.paths import PROXY_DIR
 from .._system.process import run
 from .._system.procfs import children_of
 from .._system.service_names import PROXY, PROXY_RULES, service_unit
 from .._system.trusted_path import TrustedPath, join, parent
+from .._system.unit_writer import Command
 from .._system.wait import wait_until
-from .._types.clients import ProxyHost, ProxySpec
-from . import nftables_service, proxy_config, proxy_rules, proxy_units
-from .proxy_host import read_haproxy_version
-from .proxy_servers import HOLD_S
+from .._types.clients import ProxyFiles, ProxyHost, ProxySpec
+from . import nftables_service, proxy_rules, proxy_units, rpc_probe
+from .proxy_description import describe_proxy
+from .proxy_host import HAS_KEEPALIVE_OPTIONS, exposes_key, read_haproxy_version
 
 _REACH_TIMEOUT_S = 15.0
 _IN_FLIGHT_S = 0.3
+HELD_TIMEOUT_S = 28  # at least hold_s in haproxy.cfg.j2
+RELOAD_TIMEOUT_S = 30  # well above its hard-stop-after
 
 
 def describe(member: Member, spec: ProxySpec, host: ProxyHost) -> Proxy:
-    """Return the proxy for this host. While nothing listens on a port, its recorded addresses stay."""
-    installed = read_proxy(member.unit)
-    listening = {port["port"]: port["addresses"] for port in host["ports"] or ()}
-    intercepted = [
-        (_parse_address(address), port)
-        for port in spec["ports"]
-        for address in listening.get(port) or (installed.addresses_of(port) if installed else ())
-    ]
-    # A member that is being removed is not read.
-    relays = {**installed.relays, **spec["relays"]} if installed and spec["relays"] else spec["relays"]
+    """Return the proxy for this host."""
+    proxy = describe_proxy(spec, host, member.me["address"], has_execution_client=bool(member.profile["execution"]))
     account = _find_account(member.unit)
-    routes_local = host["local"]["can_route"] and not spec["is_peered"]
-    return Proxy(
-        intercepted,
-        host["relay"]["port"],
-        spec["watch_port"],
-        {name: _parse_address(address) for name, address in sorted(spec["members"].items())},
-        _parse_address(member.me["address"]),
-        has_execution_client=bool(member.profile["execution"]),
-        is_peered=spec["is_peered"],
-        uid=account.pw_uid if account else 0,  # only in check mode
-        routes_local=routes_local,
-        node_uid=host["local"]["node_uid"] if routes_local else None,
-        relays={name: relay for name, relay in sorted(relays.items()) if name in spec["members"]},
-    )
-
-
-def _parse_address(address: str) -> str:
-    """Other members report them, and HAProxy would read anything else as configuration."""
-    try:
-        return str(ipaddress.ip_address(address.partition("%")[0]))
-    except ValueError:
-        raise HaError(f"'{printable(address)}' is not an IP address. Check evnode_address of each member") from None
+    return proxy._replace(uid=account.pw_uid if account else 0)  # only in check mode
 
 
 def _find_account(unit: str) -> pwd.struct_passwd | None:
@@ -96,7 +80,7 @@ def create_key(member: Member, *, check: bool) -> list[str]:
         return changes
     if not check:
         # HAProxy can restart, and load this key, before its configuration is replaced.
-        is_exposed = proxy_config.exposes_key(member.unit)
+        is_exposed = exposes_key(member.unit)
         proxy_key.create_key(member.unit, pwd.getpwnam(proxy_user(member.unit)).pw_gid, is_exposed=is_exposed)
     return [*changes, f"write {proxy_key.key_path(member.unit)}"]
 
@@ -109,11 +93,11 @@ def _is_running(unit: str) -> bool:
     return systemd.show(unit, ["ActiveState", "UnitFileState"]) == {"ActiveState": "active", "UnitFileState": "enabled"}
 
 
-def start(member: Member, spec: ProxySpec, host: ProxyHost, running: t.Sequence[str], *, check: bool) -> list[str]:
+def start(
+    member: Member, proxy: Proxy, routes: Routes, rendered: ProxyFiles, running: t.Sequence[str], *, check: bool
+) -> list[str]:
     """Start, reload or restart HAProxy, and return the changes. ``running``: the members that it has to reach."""
     unit, service = member.unit, service_unit(PROXY, member.unit)
-    if not describe(member, spec, host).listeners:
-        return []  # a new member gets its proxy after the sync
     haproxy = tools.find("haproxy")
     if not haproxy:
         if check:
@@ -122,25 +106,26 @@ def start(member: Member, spec: ProxySpec, host: ProxyHost, running: t.Sequence[
         raise HaError(
             f"The client proxy needs HAProxy. Run '{command}' on this host, or set evnode_client_proxy: false."
         )
-    changes, proxy = _ensure_account(unit, check=check), describe(member, spec, host)
-    config = proxy_config.render_config(
-        unit, proxy, read_haproxy_version(), has_local_filters=spec["has_local_filters"]
-    )
-    socket_path, service_path = (join(member.unit_dir, name) for name in (proxy_units.socket_unit(unit), service))
+    changes = _ensure_account(unit, check=check)
+    config = rendered["config"]
+    if read_haproxy_version() < HAS_KEEPALIVE_OPTIONS:
+        config = rendered["config_for_old_haproxy"]
+    service_text = rendered["service"].replace(client_proxy.HAPROXY_PLACEHOLDER, Command([haproxy]).render())
+    socket_path, service_path = (join(member.unit_dir, name) for name in (socket_unit(unit), service))
     changed = find_changed(
         {
-            proxy_config.server_state_path(unit): proxy_config.render_server_state(proxy),
+            client_proxy.server_state_path(unit): rendered["server_state"],
             client_proxy.config_path(unit): config,
-            socket_path: proxy_units.render_socket_unit(unit, proxy),
-            service_path: proxy_units.render_proxy_unit(unit, haproxy),
+            socket_path: rendered["socket"],
+            service_path: service_text,
         }
     )
     # With these files, the next run finishes the job if this one dies.
     reload_due, restart_due = (join(proxy_directory(unit), f"{verb}-pending") for verb in ("reload", "restart"))
-    is_running = _is_running(service) and _is_running(proxy_units.socket_unit(unit))
+    is_running = _is_running(service) and _is_running(socket_unit(unit))
     needs_restart = not is_running or os.path.exists(restart_due) or bool(changed.keys() & {socket_path, service_path})
     if not (needs_restart or changed or os.path.exists(reload_due)):
-        return changes
+        return [*changes, *ROUTES.write(proxy_directory(unit), routes, check=check)]
     changes += [*(f"write {path}" for path in changed), f"{'start' if needs_restart else 'reload'} {service}"]
     if check:
         return changes
@@ -152,6 +137,7 @@ def start(member: Member, spec: ProxySpec, host: ProxyHost, running: t.Sequence[
     check_config(unit, config)
     for path, data in {restart_due if needs_restart else reload_due: b"", **changed}.items():
         files.write_atomic(path, data, mode=0o644)
+    ROUTES.write(proxy_directory(unit), routes)
     if needs_restart:
         _restart(unit, service)
     else:
@@ -172,7 +158,7 @@ def check_config(unit: str, config: str) -> None:
 
 
 def _restart(unit: str, service: str) -> None:
-    sockets = proxy_units.socket_unit(unit)
+    sockets = socket_unit(unit)
     systemd.enable(sockets, service)
     try:
         with proxy_rules.pause_new_connections(unit, read_proxy(unit)):
@@ -187,7 +173,7 @@ def _restart(unit: str, service: str) -> None:
 def reload(unit: str, proxy: Proxy) -> None:
     """Have HAProxy read its files again, and wait until its old workers have exited."""
     # An old worker would never learn of the next leader, and so fail the requests that it holds.
-    wait_until(lambda: not is_waiting_for_leader(unit, proxy), bool, timeout=HOLD_S, interval=0.2)
+    wait_until(lambda: not is_waiting_for_leader(unit, proxy), bool, timeout=HELD_TIMEOUT_S, interval=0.2)
     service = service_unit(PROXY, unit)
     master = systemd.read_main_pid(service)
     if not master:  # it has just exited, and starts with the new configuration
@@ -198,14 +184,14 @@ def reload(unit: str, proxy: Proxy) -> None:
     if not wait_until(
         lambda: children_of().get(master, ()),
         old_workers.isdisjoint,
-        timeout=3 * proxy_config.STOP_TIMEOUT_S,
+        timeout=RELOAD_TIMEOUT_S,
         interval=0.2,
     ).ok:
         raise HaError(f"{service} did not reload its configuration: {systemd.log_summary(service)}")
 
 
 def test(member: Member, proxy: Proxy, running: t.Sequence[str]) -> None:
-    """Raise HaError unless the started proxy reaches the ``running`` members."""
+    """Raise HaError unless the started proxy reaches the ``running`` members, and serves their JSON-RPC."""
 
     def find_unreached() -> t.Mapping[str, t.Sequence[int]]:
         status = query_proxy(member.unit, proxy)
@@ -214,8 +200,12 @@ def test(member: Member, proxy: Proxy, running: t.Sequence[str]) -> None:
             raise HaError(f"The client proxy on {member.name} is not working: {status['error']}. Last log lines: {log}")
         return status["unreached"]
 
-    if proxy.listeners:
-        _require_reached(member, find_unreached, running)
+    if not proxy.listeners:
+        return
+    _require_reached(member, find_unreached, running)
+    # A leader that is being removed does not admit the key of a new member.
+    if proxy.has_execution_client and set(read_leader_checks(member.unit, proxy).leaders) & set(running):
+        rpc_probe.require_served(member.name, proxy, client_proxy.read_routes(member.unit))
 
 
 def _require_reached(
@@ -234,16 +224,17 @@ def _require_reached(
         )
 
 
-def enable(member: Member, proxy: Proxy, *, check: bool) -> list[str]:
+def enable(member: Member, proxy: Proxy, rendered_rules: str, *, check: bool) -> list[str]:
     """Hand the client ports to the started proxy, also after a reboot or a flush of the rules. Return the changes."""
     unit = member.unit
-    if not proxy.listeners or not (check or _is_running(service_unit(PROXY, unit))):
+    if not (check or _is_running(service_unit(PROXY, unit))):
         return []
     timer = proxy_units.rules_timer(unit)
-    rules, drop_in = proxy_rules.render_rules(unit, proxy), nftables_service.drop_in_path(member.unit_dir)
+    rules = proxy_rules.insert_uid(rendered_rules, unit, proxy.uid)
+    drop_in = nftables_service.drop_in_path(member.unit_dir)
     texts = {
         # First, so that no rule is ever loaded without it: drains and the watch service depend on it.
-        record_path(unit): json.dumps(proxy._asdict()),
+        record_path(unit): PROXY_RECORD.encode(proxy).decode(),
         **proxy_units.render_rules_files(member, rules),
     }
     drop_in_text = nftables_service.read_drop_in()
@@ -308,13 +299,13 @@ def remove(member: Member, *, check: bool) -> list[str]:
         _remove_units(member, [proxy_units.rules_timer(unit), service_unit(PROXY_RULES, unit)])
         files.remove_files([proxy_rules.rules_path(unit)])  # or a reload of the firewall would load it
         delete_table(proxy_table(unit))
-        _remove_units(member, [proxy_units.socket_unit(unit), service_unit(PROXY, unit)])
-        if os.listdir(client_proxy.PROXY_DIR) == [unit]:
+        _remove_units(member, [socket_unit(unit), service_unit(PROXY, unit)])
+        if os.listdir(PROXY_DIR) == [unit]:
             files.remove_files([nftables_service.drop_in_path(member.unit_dir)])
             files.remove_empty_dir(parent(nftables_service.drop_in_path(member.unit_dir)))
         systemd.daemon_reload()
         files.remove_tree(directory)
-        files.remove_empty_dir(client_proxy.PROXY_DIR)
+        files.remove_empty_dir(PROXY_DIR)
     return [f"remove {service_unit(PROXY, unit)}, its rules and {directory}"]
 
 

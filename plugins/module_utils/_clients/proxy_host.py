@@ -12,46 +12,61 @@ from urllib.parse import urlsplit
 
 from .._facts.protections import nft_problem
 from .._facts.wrapper import node_process
-from .._member import listeners, proxy_key
-from .._member.client_proxy import Proxy, are_loopback, read_proxy
 from .._member.member import Member
 from .._node.client_flags import LISTENERS
+from .._proxy import listeners, proxy_key
+from .._proxy.client_proxy import Proxy, are_loopback, config_path, read_proxy, read_routes, socket_unit
 from .._system import systemd, tools
 from .._system.as_account import user_entry
 from .._system.errors import printable
+from .._system.files import read_bytes
+from .._system.ip_stack import has_ipv6_stack
 from .._system.process import run
 from .._system.procfs import LISTEN, listening_sockets_of, tcp_sockets
 from .._system.service_names import PROXY, WATCH, service_unit
 from .._system.trust import user_name
-from .._types.clients import ClientPort, LocalPrograms, ProxyHost, Relay
+from .._types.clients import ClientPort, LocalPrograms, ProxyHost, RecordedProxy, Relay
 from . import nftables_service
 from .execution_unit import ExecutionUnit
-from .proxy_config import HAS_KEEPALIVE_OPTIONS, exposes_key
-from .proxy_rules import are_ports_closed, render_rules
-from .proxy_units import socket_unit
+from .proxy_rules import are_ports_closed, insert_uid
 
 _OLDEST_HAPROXY = (2, 2)
+HAS_KEEPALIVE_OPTIONS = (2, 4, 12)
 
 
-def inspect_host(member: Member, client: ExecutionUnit | None, reserved: t.Sequence[int]) -> ProxyHost:
+def inspect_host(
+    member: Member, client: ExecutionUnit | None, reserved: t.Sequence[int], sample_rules: str
+) -> ProxyHost:
     """``reserved``: the ports of ev-node itself, which get no test request."""
     installed = read_proxy(member.unit)
     intercepted = installed.ports if installed else []
     # A new port would refuse clients between the restart and the new rules.
     port = installed.port if installed else int(member.watch_port or 0) + 1
     version = read_haproxy_version() if tools.find("haproxy") else None
-    return {
+    host: ProxyHost = {
         "ports": _list_client_ports(member, client, reserved, intercepted),
         "intercepted": intercepted,
         "is_closed": are_ports_closed(member.unit),
         "relayed": installed.loopback_ports if installed else [],
+        "websocket_port": client.port_of(LISTENERS[1]) if client else read_routes(member.unit).websocket_port,
         "relay": read_relay(member.unit, port),
         "local": _inspect_local_programs(member, client, installed),
-        "problem": _find_host_problem(member, port, version),
+        "problem": _find_host_problem(member, port, version, sample_rules),
+        "recorded": select_recorded(installed),
+        "has_ipv6": has_ipv6_stack(),
         "has_haproxy": version is not None,
         "has_old_haproxy": version is not None and version < HAS_KEEPALIVE_OPTIONS,
         "missing_nftables_line": nftables_service.find_missing_line(),
     }
+    if installed and installed.rpc:
+        host["rpc"] = installed.rpc
+    return host
+
+
+def select_recorded(installed: Proxy | None) -> RecordedProxy:
+    if not installed:
+        return {"listeners": [], "members": {}, "relays": {}}
+    return {"listeners": installed.listeners, "members": installed.members, "relays": installed.relays}
 
 
 def read_relay(unit: str, port: int) -> Relay:
@@ -61,6 +76,12 @@ def read_relay(unit: str, port: int) -> Relay:
         "has_old_key": has_old_key(unit),
         "replacement_digests": [proxy_key.digest_key(key) for key in proxy_key.read_replacement(unit) or ()],
     }
+
+
+def exposes_key(unit: str) -> bool:
+    """Return whether the installed configuration loads the key and serves the CLI."""
+    config = (read_bytes(config_path(unit)) or b"").decode()
+    return "stats socket" in config and proxy_key.key_path(unit) in config
 
 
 def has_old_key(unit: str) -> bool:
@@ -139,21 +160,16 @@ def read_fixed_uid(service: str) -> int | None:
         return None
 
 
-def _find_host_problem(member: Member, port: int, version: tuple[int, ...] | None) -> str | None:
+def _find_host_problem(member: Member, port: int, version: tuple[int, ...] | None, sample_rules: str) -> str | None:
     if problem := nft_problem():
         return f"{problem.reason}. To fix it, {problem.remedy}"
-    watch, watch_port = service_unit(WATCH, member.unit), int(member.watch_port or 0)
-    watch_state = systemd.show(watch, ["UnitFileState", "ActiveState"])
-    if watch_state.get("UnitFileState") in ("disabled", "masked"):
+    watch = service_unit(WATCH, member.unit)
+    if systemd.show(watch, ["UnitFileState"]).get("UnitFileState") in ("disabled", "masked"):
         return f"it needs {watch}, which is turned off. Run 'systemctl enable --now {watch}'"
-    for units, addresses, number in (
-        ([watch], [member.me["address"]], watch_port),
-        ([socket_unit(member.unit), service_unit(PROXY, member.unit)], ["127.0.0.1", member.me["address"]], port),
-    ):
-        if _is_taken(addresses, number) and "active" not in map(systemd.active_state, units):
-            return f"another process listens on port {number}. Choose an evnode_watch_port that is free, like the next"
-    sample = Proxy([("0.0.0.0", port)], port, watch_port, {}, "", has_execution_client=False, uid=0)
-    if (result := run(["nft", "--check", "-f", "-"], stdin=render_rules(member.unit, sample))).rc != 0:
+    units = [socket_unit(member.unit), service_unit(PROXY, member.unit)]
+    if _is_taken(["127.0.0.1", member.me["address"]], port, units):
+        return f"another process listens on port {port}. Set evnode_watch_port so that it and the next port are free"
+    if (result := run(["nft", "--check", "-f", "-"], stdin=insert_uid(sample_rules, member.unit, 0))).rc != 0:
         error = printable(result.stderr.strip().partition("\n")[0])
         return f"nft rejects its rules ({error}). Boot a kernel with nft_tproxy, nft_socket and nft_fib_inet"
     if version is not None and version < _OLDEST_HAPROXY:
@@ -161,9 +177,14 @@ def _find_host_problem(member: Member, port: int, version: tuple[int, ...] | Non
     return None
 
 
-def _is_taken(addresses: t.Collection[str], port: int) -> bool:
+def is_watch_port_taken(member: Member) -> bool:
+    return _is_taken([member.me["address"]], int(member.watch_port or 0), [service_unit(WATCH, member.unit)])
+
+
+def _is_taken(addresses: t.Collection[str], port: int, own_units: t.Sequence[str]) -> bool:
     sockets = (sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == port)
-    return any(sock.ip.is_unspecified or str(sock.ip) in addresses for sock in sockets)
+    is_listening = any(sock.ip.is_unspecified or str(sock.ip) in addresses for sock in sockets)
+    return is_listening and "active" not in map(systemd.active_state, own_units)
 
 
 def read_haproxy_version() -> tuple[int, ...]:

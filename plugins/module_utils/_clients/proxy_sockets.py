@@ -9,8 +9,9 @@ from __future__ import annotations
 import ipaddress
 import typing as t
 
-from .._member.client_proxy import Proxy
+from .._proxy.client_proxy import Proxy
 from .._system.host_port import join_address
+from .._types.clients import RpcPort
 
 OWN, RELAY = "own", "relay"
 FIRST_DESCRIPTOR = 3  # sd_listen_fds(3)
@@ -24,7 +25,7 @@ class ProxySocket(t.NamedTuple):
 
 
 def list_sockets(proxy: Proxy) -> list[ProxySocket]:
-    """A host may have no IPv6. The rules of version 1.1.0, which are replaced last, lead to the OWN sockets."""
+    """A host may have no IPv6. An outdated proxy's rules, which are replaced last, lead to the OWN sockets."""
     has_ipv6 = any(":" in address for address, _port in proxy.listeners)
     own = ["127.0.0.1", *(["::1"] if has_ipv6 else [])]
     # The relay returns requests over IPv4.
@@ -34,7 +35,12 @@ def list_sockets(proxy: Proxy) -> list[ProxySocket]:
         *(ProxySocket(OWN, join_address(address, proxy.port)) for address in own),
         *dict.fromkeys(intercepting),
         *([ProxySocket(RELAY, join_address(proxy.address, proxy.port))] if proxy.loopback_ports else []),
+        *(ProxySocket(OWN, join_address(address, proxy.rpc_port)) for address in proxy.rpc_addresses),
     ]
+
+
+def list_rpc_addresses(rpc: RpcPort, member_address: str, *, has_ipv6: bool) -> list[str]:
+    return [member_address] if rpc["is_private"] else ["0.0.0.0", *(["::"] if has_ipv6 else [])]
 
 
 def intercept_address(proxy: Proxy, address: str, port: int) -> str:

@@ -2,24 +2,20 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Render the client proxy's systemd units."""
+"""Render the units that keep the proxy's rules loaded. ``restore`` installs them too, without the controller."""
 
 from __future__ import annotations
 
-from .._member.client_proxy import Proxy, config_path, proxy_table, proxy_user
 from .._member.member import Member
+from .._proxy.client_proxy import proxy_table
 from .._system import unit_writer
 from .._system.paths import MARK
-from .._system.service_names import PROXY, PROXY_RULES, service_name, service_unit
+from .._system.service_names import PROXY_RULES, service_name, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .._system.unit_writer import Command, Units
-from .proxy_config import MAX_CONNECTIONS
 from .proxy_rules import rules_path
-from .proxy_sockets import list_sockets
 
 RESTORE_INTERVAL_S = 5
-# HAProxy derives its connection limit from it. With ``maxconn``, it would not start in a container that allows fewer.
-_MAX_OPEN_FILES = 2 * MAX_CONNECTIONS + 1000
 # Loads the rules if they are missing, and once more after br_netfilter has registered its hook at the first bridge.
 # Arguments: the table, the rules file, and a file that records the latter until the next boot.
 _RESTORE_SCRIPT = (
@@ -29,61 +25,8 @@ _RESTORE_SCRIPT = (
 )
 
 
-def socket_unit(unit: str) -> str:
-    return f"{service_name(PROXY, unit)}.socket"
-
-
 def rules_timer(unit: str) -> str:
     return f"{service_name(PROXY_RULES, unit)}.timer"
-
-
-def render_socket_unit(unit: str, proxy: Proxy) -> str:
-    """Clients wait in these sockets while HAProxy restarts, and HAProxy needs no capability to open them."""
-    return unit_writer.unit(
-        {
-            "Unit": [("Description", f"Accepts the clients of {unit} for the proxy")],
-            "Socket": [
-                *(("ListenStream", sock.address) for sock in list_sockets(proxy)),
-                ("Transparent", "yes"),
-                ("FreeBind", "yes"),
-                ("TriggerLimitBurst", "0"),
-            ],
-            "Install": [("WantedBy", "sockets.target")],
-        },
-        comments=[MARK],
-    )
-
-
-def render_proxy_unit(unit: str, haproxy: str) -> str:
-    return unit_writer.unit(
-        {
-            "Unit": [
-                ("Description", f"Sends the clients of {unit} to the leader"),
-                ("Requires", Units([socket_unit(unit)])),
-                ("After", Units(["network.target", socket_unit(unit)])),
-                ("StartLimitIntervalSec", "0"),
-            ],
-            "Service": [
-                ("Type", "notify"),
-                ("ExecStart", Command([haproxy, "-Ws", "-f", config_path(unit)])),
-                ("KillMode", "mixed"),
-                ("KillSignal", "SIGUSR1"),  # requests in flight get their response
-                ("TimeoutStopSec", "2"),  # an idle connection would keep new clients waiting for longer
-                ("Restart", "always"),
-                ("RestartSec", "1"),
-                ("User", proxy_user(unit)),  # the rules know the proxy by its UID
-                ("DynamicUser", "yes"),  # for its sandbox
-                ("RuntimeDirectory", proxy_user(unit)),
-                ("CapabilityBoundingSet", ""),
-                ("LimitNOFILE", str(_MAX_OPEN_FILES)),
-                # Held requests cost most during an election.
-                ("CPUWeight", "50"),
-                ("MemoryMax", "1G"),
-            ],
-            "Install": [("WantedBy", "multi-user.target")],
-        },
-        comments=[MARK],
-    )
 
 
 def render_rules_files(member: Member, rules: str) -> dict[TrustedPath, str]:

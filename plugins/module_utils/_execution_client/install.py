@@ -11,13 +11,11 @@ from __future__ import annotations
 
 import base64
 import functools
-import json
 import os
 import typing as t
 from collections.abc import Iterable, Iterator, Sequence
 
-from .._facts.host import find_listeners
-from .._member.client_peers import FLAGS_VARIABLE
+from .._facts.port_owners import find_listeners
 from .._member.incomplete_copy import list_directories
 from .._member.member import Client
 from .._member.new_member import binary_refusal
@@ -26,6 +24,8 @@ from .._member.secret_files import Change, Secret, put
 from .._node.client_flags import parse_flags
 from .._node.execution import ExecutionClient, ExecutionError, UnauthorizedError, read_genesis_hash
 from .._node.host_address import replace_address
+from .._proxy.client_peers import FLAGS_VARIABLE
+from .._records import store
 from .._system import as_account as _rights
 from .._system import image_root, paths, selinux, systemd, unit_writer
 from .._system.accounts import create_account
@@ -34,30 +34,27 @@ from .._system.as_user import Outcome, UserRunner, temporary_home
 from .._system.as_user import run_as as run_as_user
 from .._system.errors import HaError, printable
 from .._system.files import (
+    find_sha256,
     make_dirs,
     needs_write,
     open_regular,
-    read_bytes,
     remove_empty_dir,
     remove_files,
     remove_tree,
     rename,
-    sha256_file,
     write_atomic,
 )
-from .._system.json_text import parse_json
 from .._system.playbook import playbook_command
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
-from .._system.trusted_path import TrustedPath, join, require_trusted, with_suffix
+from .._system.trusted_path import TrustedPath, is_within, join, require_trusted, with_suffix
 from .source import SETTINGS, Helper, Source, exposed_to_root, with_client_rights_for
 
 _ALLOWED = "IPAddressAllow="
 # geth needs minutes to initialize the state of a large genesis.
 _INIT_TIMEOUT_S = 600
 _STAGING_DIR = ".evnode-new"
-_RECORD = "client.json"
 # Flags that geth already needs when it creates its database.
 _STATE_FLAGS = ("datadir.ancient", "db.engine", "state.scheme")
 # Exit code of userdel(8) and groupdel(8).
@@ -88,7 +85,7 @@ class Target(t.NamedTuple):
 
     @property
     def record_path(self) -> TrustedPath:
-        return join(self.state, _RECORD)
+        return _RECORD.path(self.state)
 
     @property
     def environment_path(self) -> TrustedPath:
@@ -102,7 +99,7 @@ class Record(t.NamedTuple):
     """What the collection has installed on this host.
 
     ``accounts`` and ``paths`` did not exist before. The contents of ``directories`` belong to the client, and those of
-    ``roots`` to its binary and its sidecars. Earlier versions had a single ``root``.
+    ``roots`` to its binary and its sidecars.
     """
 
     unit: str
@@ -111,8 +108,10 @@ class Record(t.NamedTuple):
     accounts: list[str]
     paths: list[str]
     directories: list[str]
-    root: str = ""
     roots: Sequence[str] = ()
+
+
+_RECORD = store.Record("client.json", Record)
 
 
 def record_of(target: Target) -> Record | None:
@@ -129,8 +128,7 @@ def find_installed_service(state: TrustedPath, unit_dir: TrustedPath) -> str | N
 
 
 def _read_record(state: TrustedPath, unit_dir: TrustedPath) -> Record | None:
-    content = read_bytes(join(state, _RECORD))
-    record = Record(**parse_json(content)) if content else None
+    record = _RECORD.read(state)
     unit = join(unit_dir, f"{record.unit}.service") if record else None
     return None if unit and os.path.lexists(unit) and not paths.is_managed_unit(unit) else record
 
@@ -168,9 +166,9 @@ def refusals(source: Source, target: Target, *, run: Runner = _run) -> list[Refu
     files = [file.path for file in source.files]
     refused = [_rights.dir_refusal(owner, path) for path in source.directories]
     if source.user != target.user:
-        foreign = [path for path in (*source.directories, *files) if _is_below(path, target.home)]
+        foreign = [path for path in (*source.directories, *files) if path.startswith(f"{target.home}/")]
         if source.jwt_file == target.jwt_file:  # node and client read one file
-            foreign += [source.jwt_file for path in source.directories if _is_below(source.jwt_file, path)]
+            foreign += [source.jwt_file for path in source.directories if source.jwt_file.startswith(f"{path}/")]
         remedy = (
             "move it to a root-owned directory on the sequencer, such as /etc/ethereum, or install the client by hand"
         )
@@ -199,7 +197,7 @@ def refusals(source: Source, target: Target, *, run: Runner = _run) -> list[Refu
 def _binary_refusal(source: Source, record: Record | None) -> Refusal | None:
     """Return why the client's binary cannot be installed, or None if it can."""
     # These directories may not exist yet, and will belong to the client's account.
-    directory = next((path for path in source.directories if _is_below(source.program, path)), None)
+    directory = next((path for path in source.directories if source.program.startswith(f"{path}/")), None)
     if directory and source.user != "root":
         return Refusal(
             f"the client's binary where {source.user} cannot replace it",
@@ -242,14 +240,8 @@ def _owner(source: Source) -> Account:
     return account(source.user, source.group, may_be_missing=True)
 
 
-def _is_below(path: str, directory: str) -> bool:
-    return path.startswith(f"{directory}/")
-
-
 def _checksum(path: str, owner: Account) -> str | None:
-    return with_client_rights_for(
-        path, owner, lambda trusted_path: sha256_file(trusted_path) if os.path.isfile(trusted_path) else None
-    )
+    return with_client_rights_for(path, owner, find_sha256)
 
 
 def _list_directory(directory: str, owner: Account) -> list[str]:
@@ -286,8 +278,7 @@ def prepare(source: Source, target: Target, *, check: bool = False, run: Runner 
     )
     changes = [f"create {name}" for name in accounts]
     if not check:
-        make_dirs(target.state, mode=0o700)
-        write_atomic(target.record_path, json.dumps(record._asdict()).encode(), mode=0o600)
+        _RECORD.write(target.state, record)
         create_account(source.user, source.group, source.home, check=False)
         for directory in map(os.path.dirname, source.copied):
             if not os.path.isdir(directory):
@@ -316,7 +307,7 @@ def install(
 ) -> list[str]:
     """Write the files and the unit, start the client, and verify that the node can use it. Return the changes."""
     client = Client(source.unit, target.eth_url)
-    changes = [f"write {path}" for path in _write_files(source, target, check=check)]
+    changes = [f"write {path}" for path in write_files(source, target, check=check)]
     state = systemd.show(client.service, ["ActiveState", "UnitFileState", "NeedDaemonReload"], run=run)
     is_active = state.get("ActiveState") == "active"
     changes += selinux.label_binary(source.program, _owner(source), check=check)
@@ -324,7 +315,7 @@ def install(
         changes += selinux.label_binaries(root, check=check)
     if check:
         return changes + ([] if is_active else [f"start {client.service}"])
-    if any(f"{path}/".startswith(f"{source.directories[0]}/") for path in list_directories(target.state)):
+    if any(is_within(path, source.directories[0]) for path in list_directories(target.state)):
         return changes  # the sync stage resumes the copy of its data, and starts it
     if not is_active:
         _verify_binary_runs(source, run_as)
@@ -389,13 +380,11 @@ def _directories_of_files(source: Source) -> set[str]:
     """Return the directories that have to be mounted into the client's root directory for its files."""
     directories = {os.path.dirname(file.path) for file in source.files}
     return {
-        directory
-        for directory in directories
-        if not any(_is_below(f"{directory}/", path) for path in source.directories)
+        directory for directory in directories if not any(is_within(directory, path) for path in source.directories)
     }
 
 
-def _write_files(source: Source, target: Target, *, check: bool) -> list[str]:
+def write_files(source: Source, target: Target, *, check: bool) -> list[str]:
     """Write the files of the client, its variables and its unit; return the paths that changed."""
     owner = _owner(source)
     changed = [root for root, tree in source.trees.items() if image_root.fingerprint(root) != tree]
@@ -564,7 +553,7 @@ def remove(target: Target, *, check: bool = False, run: Runner = _run) -> list[s
         systemd.disable(service, run=run)
     for path in record.directories:
         _rights.empty_dir(owner, path)
-    for root in map(require_trusted, filter(None, (record.root, *record.roots))):
+    for root in map(require_trusted, record.roots):
         for path in (root, image_root.staging_path(root)):
             remove_tree(path, ignore_errors=True)
     # Remove contents before their directory. A directory that now has other files is kept.

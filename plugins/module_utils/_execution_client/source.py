@@ -12,21 +12,23 @@ accessed as the client's account, and a client that runs as root is refused.
 from __future__ import annotations
 
 import base64
+import contextlib
 import hashlib
 import ipaddress
 import os
 import re
 import stat
 import typing as t
+from collections.abc import Iterable, Iterator, Sequence
 from urllib.parse import urlsplit
 
-from .._facts import client_unit, discovery, origin
-from .._facts.host import find_listeners
+from .._facts import client_unit, discovery, origin, unit_command
+from .._facts.port_owners import find_listeners
 from .._member.secret_files import MAX_FILE_BYTES
-from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, Flag, parse_flags
-from .._node.execution import ExecutionClient, make_jwt, read_genesis_hash
+from .._node.client_flags import COPIED_FLAGS, JWT_FLAG, LIGHT_CHAIN, Flag, find_chain_flag, parse_flags
+from .._node.execution import ExecutionClient, ExecutionError, make_jwt, read_genesis_hash
 from .._node.host_address import contains_address
-from .._system import image_root, systemd, unit_file
+from .._system import image_root, ip_stack, systemd, unit_file
 from .._system.as_account import Account, is_system_dir, read_file, with_account
 from .._system.errors import HaError, printable
 from .._system.expansion import EXPANDABLE, is_expandable
@@ -35,10 +37,7 @@ from .._system.procfs import listening_sockets, listening_sockets_of
 from .._system.trust import CODE_LOADING, exposure
 from .._system.trusted_path import TrustedPath, from_unit
 
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
-    T = t.TypeVar("T")
+T = t.TypeVar("T")
 
 # These flags identify a client to its peers. A new member creates its own node key.
 _IDENTITY_FLAGS = ("ethstats", "identity", "nodekey", "nodekeyhex", "p2p-secret-key", "p2p-secret-key-hex")
@@ -46,10 +45,10 @@ _IDENTITY_FLAGS = ("ethstats", "identity", "nodekey", "nodekeyhex", "p2p-secret-
 _NETWORK_FLAGS = ("dev", "holesky", "hoodi", "mainnet", "sepolia")
 SETTINGS = "reth.toml"
 """The configuration file that reth reads and writes in its data directory. It includes the pruning settings."""
-# Such as "x/../y". Earlier versions of adopt did not recognize these as paths, and copied them into the unit.
+# Such as "x/../y". An adopted unit may have one from the container's command line.
 _LEAVES_SUBDIRECTORY = re.compile(r"[^./].*/\.\./", re.DOTALL)
 # It is sent as a module argument, so the controller holds several copies for each new member.
-_MAX_GENESIS_BYTES = 32 << 20
+MAX_GENESIS_BYTES = 32 << 20
 _BY_HAND = "or install an execution client on every new host manually."
 
 
@@ -106,7 +105,7 @@ class Source(t.NamedTuple):
     bytes: int
     address: str
     genesis_hash: str | None
-    chain_id: int
+    chain_id: int | None
     ports: list[int]
     jwt: str
     root: str = ""
@@ -138,9 +137,19 @@ def from_json(values: t.Mapping[str, t.Any]) -> Source:
 
 
 def read(
-    unit: str, eth_url: str, engine_url: str, address: str, *, contents: bool, host: discovery.Host | None = None
+    unit: str,
+    eth_url: str,
+    engine_url: str,
+    address: str,
+    *,
+    contents: bool,
+    host: discovery.Host | None = None,
+    for_backup: bool = False,
 ) -> Source:
-    """Return the client in ``unit``, or the one behind ``engine_url`` if none is named; HaError if it has no unit."""
+    """Return the client in ``unit``, or the one behind ``engine_url`` if none is named; HaError if it has no unit.
+
+    ``for_backup``: the client may be stopped, and its copy never starts on an empty data directory.
+    """
     host, is_named = host or discovery.Host(), bool(unit)
     unit = unit or find_unit(engine_url, host)
     raw, root = client_unit.read_unit(unit, host=host)
@@ -156,14 +165,19 @@ def read(
             "nor reth. If it is a proxy, set evnode_execution_service to the client's unit. Otherwise install an "
             "execution client on every new host manually."
         ) from exc
-    account = discovery.rights_of(raw["account"])
+    account = unit_command.rights_of(raw["account"])
     _require_root_configured(unit, raw, account)
     flags = [flag for flag in parse_flags(raw["arguments"]) if not _is_identity(flag)]
     environment = _environment(unit, raw, account)
-    addresses = [entry.partition("/")[0] for entry in discovery.interface_addresses(run=host.run)]
+    addresses = [entry.partition("/")[0] for entry in ip_stack.interface_addresses(run=host.run)]
     _refuse_own_addresses(
         unit, [*(word for flag in flags for word in flag.arguments), *environment], addresses, address
     )
+    if not for_backup and any(flag.is_light_chain for flag in flags):
+        raise SourceError(
+            f"{unit}.service uses --chain light:, which cannot initialize an empty data directory. Name the full "
+            f"genesis file in the unit, {_BY_HAND}"
+        )
     copied, directories, flags = _paths(unit, flags, raw, client.data_dir, account)
     jwt_file = copied.get(JWT_FLAG) or os.path.join(client.root, "jwtsecret" if client.kind == "geth" else "jwt.hex")
     genesis_file = ""
@@ -180,7 +194,10 @@ def read(
     home = str(raw["account"]["home"] or "/")
     if _is_owned_directory(home, account) and home not in directories:
         directories.append(home)
-    rpc = ExecutionClient(eth_url, timeout=5)
+    rpc, genesis_hash, chain_id = ExecutionClient(eth_url, timeout=5), None, None
+    with contextlib.suppress(ExecutionError) if for_backup else contextlib.nullcontext():
+        genesis_hash = read_genesis_hash(rpc)
+        chain_id = rpc.chain_id()
     helpers = [*_helpers(unit, account, host)]
     return Source(
         unit=unit,
@@ -200,8 +217,8 @@ def read(
         genesis_file=genesis_file,
         bytes=client.bytes,
         address=address,
-        genesis_hash=read_genesis_hash(rpc),
-        chain_id=rpc.chain_id(),
+        genesis_hash=genesis_hash,
+        chain_id=chain_id,
         ports=sorted(
             {sock.port for sock in listening_sockets_of(raw["process"]["pid"] if raw["process"] else 0, host.proc)}
             | {port for helper in helpers for port in helper.ports}
@@ -211,6 +228,16 @@ def read(
         tree=_tree_identity(root) if root else "",
         helpers=helpers,
     )
+
+
+def read_chain_file(unit: str) -> File | None:
+    """Return the chain file that a client's unit names, also if ``read`` refuses that client."""
+    raw, _root = client_unit.read_unit(unit)
+    flag = find_chain_flag(raw["arguments"])
+    if flag is None:
+        return None
+    path = client_unit.resolve_path(unit, raw, flag.name, (flag.value or "").removeprefix(LIGHT_CHAIN))
+    return _file(unit, path, unit_command.rights_of(raw["account"]), contents=True)
 
 
 def find_unit(engine_url: str, host: discovery.Host) -> str:
@@ -371,29 +398,22 @@ def _paths(
     """
     files, directories, absolute = {}, [data_dir], []
     for flag in flags:
-        if flag.is_light_chain:
-            raise SourceError(
-                f"{unit}.service uses --chain light:, which cannot initialize an empty data directory. Name the full "
-                f"genesis file in the unit, {_BY_HAND}"
-            )
+        prefix = LIGHT_CHAIN if flag.is_light_chain else ""
+        value = (flag.value or "").removeprefix(prefix)
         # The name of a network may also be that of a file in the working directory.
         is_copied = flag.names_copied_file or (flag.name in COPIED_FLAGS and "/" not in (flag.value or "/"))
-        if is_copied and _LEAVES_SUBDIRECTORY.match(flag.value or ""):
+        if is_copied and _LEAVES_SUBDIRECTORY.match(value):
             raise SourceError(
                 f"{unit}.service uses --{flag.name} with a relative path that contains '..', which a container may "
                 f"have chosen before it was adopted. Replace it with an absolute path, {_BY_HAND}"
             )
-        path = (
-            os.path.normpath(os.path.join(raw["working_directory"], flag.value or ""))
-            if is_copied
-            else flag.value or ""
-        )
+        path = os.path.normpath(os.path.join(raw["working_directory"], value)) if is_copied else value
         if flag.name == "log.file":
             path = os.path.dirname(path)
         is_file = os.path.isabs(path) and _kind_and_owner(path, account)[0] == stat.S_IFREG
         if is_file and is_copied:
-            files[flag.name] = client_unit.resolve_path(unit, raw, flag.name, flag.value or "")
-            flag = flag._replace(value=path, arguments=[f"--{flag.name}", path])
+            files[flag.name] = client_unit.resolve_path(unit, raw, flag.name, value)
+            flag = flag._replace(value=prefix + path, arguments=[f"--{flag.name}", prefix + path])
         elif os.path.isabs(path) and not f"{os.path.normpath(path)}/".startswith(f"{data_dir}/"):
             if is_file:
                 raise SourceError(
@@ -451,12 +471,12 @@ def _own_settings(
 
 def _file(unit: str, path: str, account: Account, *, contents: bool) -> File:
     size = with_account(account, path, lambda file: os.path.getsize(file) if os.path.isfile(file) else 0)
-    if size > _MAX_GENESIS_BYTES:
+    if size > MAX_GENESIS_BYTES:
         raise SourceError(
-            f"{path} of {unit}.service is larger than {_MAX_GENESIS_BYTES >> 20} MiB, so it is not copied. Install an "
+            f"{path} of {unit}.service is larger than {MAX_GENESIS_BYTES >> 20} MiB, so it is not copied. Install an "
             "execution client on every new host manually."
         )
-    content = read_file(account, path, max_bytes=_MAX_GENESIS_BYTES)
+    content = read_file(account, path, max_bytes=MAX_GENESIS_BYTES)
     if content is None:
         raise SourceError(
             f"Cannot find {path}, which the client of {unit}.service was set up with. Restore that file, {_BY_HAND}"

@@ -2,19 +2,21 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Find the binary of a member's execution client, and test a new binary or new flags beside the running client."""
+"""Find the binary of a member's execution client, and test a new binary, chain file or flags beside the running one."""
 
 from __future__ import annotations
 
+import contextlib
 import os
 import secrets
 import typing as t
 
-from .._facts import discovery
+from .._facts import unit_command
 from .._facts.client_unit import data_dir, kind_of
 from .._member import binary_upgrade, client_sandbox
-from .._member.client_peers import is_managed_client
 from .._member.member import Client, Member
+from .._node.client_apis import list_unusual_api_flags
+from .._node.client_flags import find_chain_flag, parse_flags
 from .._system import systemd
 from .._system.as_account import Account
 from .._system.errors import HaError
@@ -30,6 +32,9 @@ from .source import is_elf, with_client_rights_for
 MANUAL = "docs/operate/upgrade.md#upgrade-the-execution-clients"
 # systemd would delete the running client's runtime directory when the test ends.
 _NOT_IN_TEST = ("RuntimeDirectory", "ReadWritePaths", "ReadWriteDirectories")
+# reth checks the names of its APIs only after it has parsed its flags. With these flags, it fails at the next step.
+_EXIT_AFTER_API_CHECK = ("--datadir", "/dev/null/none", "--log.file.max-files", "0")
+_API_ERROR = "Invalid RPC module"
 
 
 class UnknownBinaryError(HaError):
@@ -45,6 +50,7 @@ class ClientCommand(t.NamedTuple):
     arguments: t.Sequence[str]
     account: t.Mapping[str, t.Any]
     started_at: float
+    arguments_by_root: t.Sequence[str] = ()
 
     @property
     def path(self) -> str:
@@ -53,7 +59,7 @@ class ClientCommand(t.NamedTuple):
 
     @property
     def rights(self) -> Account:
-        return discovery.rights_of(self.account)
+        return unit_command.rights_of(self.account)
 
 
 def staged_path(member: Member) -> TrustedPath:
@@ -66,11 +72,13 @@ def read_command(client: Client, run: Runner = _run) -> ClientCommand:
     properties = systemd.all_properties(client.service, run=run)
     if properties["LoadState"] != "loaded":
         raise UnknownBinaryError(f"there is no unit {client.service}. Correct evnode_execution_service")
-    account = discovery.read_account(properties)
-    binary, *arguments = discovery.read_command(properties, account)["argv"] or [""]
+    account = unit_command.read_account(properties)
+    words = unit_command.read_command(properties, account)
+    binary, *arguments = words["argv"] or [""]
     root = str(properties.get("RootDirectory") or "").rstrip("/")
     started_at = properties["ExecMainStartTimestamp"] / 1e6
-    command = ClientCommand(client, root, binary if root else discovery.which(binary), arguments, account, started_at)
+    path = binary if root else unit_command.which(binary)
+    command = ClientCommand(client, root, path, arguments, account, started_at, words["argv_by_root"][1:])
     # On the host, an absolute link in an image leads to a file of the host.
     is_inside = os.path.realpath(command.path).startswith(f"{os.path.realpath(root) if root else ''}/")
     is_known = kind_of(binary) and is_inside and os.path.isfile(command.path)
@@ -88,18 +96,18 @@ def _require_command(member: Member, run: Runner = _run) -> ClientCommand:
     return read_command(member.client, run)
 
 
-def plan_upgrade(member: Member, run: Runner = _run) -> binary_upgrade.Upgrade | None:
+def plan_upgrade(member: Member, sha256: str, run: Runner = _run) -> binary_upgrade.Upgrade | None:
     """Return the upgrade of the client that is due or unfinished, if this run has a binary for it."""
-    if not member.client_sha256:
+    if not sha256:
         return None
     command = _require_command(member, run)
-    return binary_upgrade.plan_replacement(command.path, command.rights, staged_path(member), member.client_sha256)
+    return binary_upgrade.plan_replacement(command.path, command.rights, staged_path(member), sha256)
 
 
-def read_binaries(member: Member) -> ClientBinaries:
+def read_binaries(member: Member, sha256: str) -> ClientBinaries:
     command = _require_command(member)
     return {
-        **binary_upgrade.compare_binary(command.path, command.rights, member.client_sha256),
+        **binary_upgrade.compare_binary(command.path, command.rights, sha256),
         "installed": {
             "path": command.path,
             "sha256": with_client_rights_for(command.path, command.rights, sha256_file),
@@ -107,51 +115,76 @@ def read_binaries(member: Member) -> ClientBinaries:
             "user": command.account["user"],
             "group": command.account["group"] or command.account["user"],
         },
-        "is_managed": is_managed_client(command.client.unit, member.unit_dir),
     }
 
 
-def require_working_binary(member: Member, upgrade: binary_upgrade.Upgrade, run: Runner = _run) -> None:
-    """Raise HaError unless the new binary runs, and accepts the unit's flags. A refused upload is removed."""
+def require_working_binary(
+    member: Member, upgrade: binary_upgrade.Upgrade, run: Runner = _run, *, chain: binary_upgrade.Upgrade | None = None
+) -> None:
+    """Test the new binary with the unit's flags and a new ``chain`` file. If it fails, remove it and raise HaError."""
     refusal = f"The new binary of the execution client does not start on {member.name}"
     if not upgrade.is_kept and not is_elf(staged_path(member)):
         remove_files([staged_path(member)])
         raise HaError(f"{refusal}: it is not an executable. If it is an archive, unpack it")
-    command = _require_command(member, run)
-    with upgrade.staged() as path:
+    with upgrade.staged() as path, _with_chain_file(_require_command(member, run), chain) as command:
         if error := _test(member, command, path.removeprefix(command.root and os.path.realpath(command.root)), run):
             libraries = f", and with the libraries in {command.root}" if command.root else ""
             raise HaError(f"{refusal}: {error}. It has to run with the flags of {command.client.service}{libraries}")
 
 
-def require_working_flags(member: Member, run: Runner = _run) -> None:
-    """Raise HaError if the installed binary refuses the unit's flags. A start script cannot be tested."""
+def require_working_flags(member: Member, run: Runner = _run, *, chain: binary_upgrade.Upgrade | None = None) -> None:
+    """Raise HaError if the installed binary refuses the unit's flags or a new ``chain`` file. Skips a script."""
     try:
-        command = _require_command(member, run)
+        installed = _require_command(member, run)
     except UnknownBinaryError:
         return
-    if error := _test(member, command, command.binary, run):
-        raise HaError(
-            f"The execution client of {member.name} would not start again: {error}. Correct {command.client.service}"
-        )
+    with _with_chain_file(installed, chain) as command:
+        if error := _test(member, command, command.binary, run):
+            culprit = f"the chain file or {command.client.service}" if chain else command.client.service
+            raise HaError(f"The execution client of {member.name} would not start again: {error}. Correct {culprit}")
+
+
+@contextlib.contextmanager
+def _with_chain_file(command: ClientCommand, chain: binary_upgrade.Upgrade | None) -> t.Iterator[ClientCommand]:
+    """Yield the command with a temporary copy of the new chain file, beside the installed one."""
+    old = find_chain_flag(command.arguments)
+    if not chain or not old:
+        yield command
+        return
+    with chain.staged() as path:
+        new = [f"--{old.name}", f"{old.value}{path.removeprefix(chain.path)}" if command.root else path]
+        flags = parse_flags(command.arguments)
+        yield command._replace(arguments=[word for flag in flags for word in (new if flag == old else flag.arguments)])
 
 
 def _test(member: Member, command: ClientCommand, binary: str, run: Runner) -> str | None:
     """Return why the command fails. With --help at its end, a client parses all flags and opens no database.
 
-    The data is read-only and there is no network, in case a binary does more than that.
+    reth also parses its chain file.
     """
+    if error := _run_test(member, command, [binary, *command.arguments, "--help"], run):
+        return error
+    apis = [word for flag in list_unusual_api_flags(command.arguments) for word in flag.arguments]
+    if not apis or "node" not in command.arguments:
+        return None
+    error = _run_test(member, command, [binary, "node", *apis, *_EXIT_AFTER_API_CHECK], run)
+    return error if error and _API_ERROR in error else None
+
+
+def _run_test(member: Member, command: ClientCommand, argv: t.Sequence[str], run: Runner) -> str | None:
+    """Return the error of ``argv`` in the client's sandbox. The data is read-only, and there is no network."""
     settings = [
         ("BindReadOnlyPaths" if name == "BindPaths" else name, value)
         for name, value in client_sandbox.read_settings(command.client, run)
         if not name.startswith(_NOT_IN_TEST)
     ]
     settings += [("PrivateNetwork", "yes"), ("StandardOutput", "null"), ("StandardError", "journal")]
-    directory = data_dir(command.arguments)
-    if directory and os.path.isabs(directory) and not command.root:
-        settings.append(("ReadOnlyPaths", Words([f"-{directory}"])))
+    chain = find_chain_flag(command.arguments)  # ev-reth writes a light file beside it
+    for directory in (data_dir(command.arguments), os.path.dirname(str(chain.value)) if chain else None):
+        if directory and os.path.isabs(directory) and not command.root:
+            settings.append(("ReadOnlyPaths", Words([f"-{directory}"])))
     description = [("Description", f"Test the command of {command.client.service}")]
-    text = client_sandbox.render_unit(description, settings, [binary, *command.arguments, "--help"])
+    text = client_sandbox.render_unit(description, settings, argv)
     # A new name each time, so that the journal has no errors of an earlier test.
     service = client_sandbox.name_unit(f"{CLIENT_TEST}-{secrets.token_hex(4)}", member.unit, command.client)
     outcome = client_sandbox.run_once(service, text, run)

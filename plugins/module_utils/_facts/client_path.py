@@ -12,9 +12,12 @@ import time
 import typing as t
 from urllib.parse import urlsplit
 
-from .._member import listeners, proxy_key
-from .._member.client_peers import Peers, read_peers
-from .._member.client_proxy import (
+from .._node.admin_probe import serves_admin
+from .._node.client_flags import LISTENERS
+from .._node.http_client import HttpError, request
+from .._proxy import listeners, proxy_key
+from .._proxy.client_peers import Peers, read_peers
+from .._proxy.client_proxy import (
     HEALTH_PATH,
     KEY_HEADER,
     Proxy,
@@ -23,9 +26,7 @@ from .._member.client_proxy import (
     proxy_table,
     read_proxy,
 )
-from .._member.proxy_probe import ProxyError, has_open_cli, probe_client_ports, read_leader_checks
-from .._node.client_flags import LISTENERS
-from .._node.http_client import HttpError, request
+from .._proxy.proxy_probe import ProxyError, has_open_cli, probe_client_ports, read_leader_checks
 from .._system.files import read_bytes
 from .._system.host_port import join_address
 from .._system.paths import UNITS
@@ -64,13 +65,19 @@ def read_client_path(unit: str, execution_url: str | None, run: Runner = _run) -
 def _read_enabled_proxy(unit: str, proxy: Proxy, run: Runner) -> ProxyStatus:
     deadline = time.monotonic() + _LEADER_TIMEOUT_S
     status = query_proxy(unit, proxy)
+    if status["is_outdated"]:
+        return status
     # Each query waits for a dead member again, so it is repeated only if its result has changed.
     if not status["error"] and len(status["leaders"]) != 1 and _wait_for_one_leader(unit, proxy, deadline):
         status = query_proxy(unit, proxy)
     status["moved"] = listeners.list_moved_ports(proxy)
+    if proxy.rpc_port:
+        status["rpc_port"] = proxy.rpc_port
+        ports = proxy.ports if proxy.has_execution_client else []
+        status["admin_ports"] = [port for port in ports if serves_admin(proxy.service_address(port), port)]
     if not are_rules_loaded(unit, run):
         status["error"] = "its nftables rules are not loaded, so clients reach this host's own node"
-    elif not status["error"] and not status["is_outdated"]:
+    elif not status["error"]:
         try:
             probe_client_ports(proxy)
         except ProxyError as exc:
@@ -107,6 +114,8 @@ def query_proxy(unit: str, proxy: Proxy) -> ProxyStatus:
         "has_open_cli": False,
         "admits_old_key": includes_old_key(proxy.relays),
     }
+    if status["is_outdated"]:
+        return status
     try:
         checks = read_leader_checks(unit, proxy)
     except ProxyError as exc:

@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import os
 import typing as t
+from collections.abc import Mapping, Sequence
 
-from .._member.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
 from .._node import flags as _node_flags
 from .._node.client_flags import SECRET_FILE_FLAGS, parse_flags
+from .._proxy.client_peers import FLAGS_VARIABLE, VERSION_VARIABLE
 from .._system import disk
 from .._system.as_account import as_account
 from .._system.errors import HaError, printable
@@ -19,12 +20,8 @@ from .._system.paths import CONFIG_DIR
 from .._system.unit_file import split_variable
 from .._system.unit_writer import variables_from
 from .._types.readings import Raw
-from . import discovery
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .discovery import Host
+from . import discovery, unit_command
+from .discovery import Host
 
 
 class ClientUnitError(HaError):
@@ -77,16 +74,27 @@ def read(unit: str, *, host: Host | None = None) -> ClientUnit:
     """Read a client's unit for a copy. Raise ClientUnitError unless all its data is in one known directory."""
     raw, _root = read_unit(unit, host=host)
     client = describe(unit, raw)
-    flags = sorted({word.partition("=")[0] for word in raw["arguments"]})
+    if problem := find_copy_problem(unit, _command_of(raw)):
+        raise ClientUnitError(problem)
+    return client
+
+
+def find_copy_problem(unit: str, command: Mapping[str, t.Any]) -> str | None:
+    """Return why a copy of the client's data directory would miss part of its data, None if it would not.
+
+    ``command``: see ``unit_command.read_command``.
+    """
+    try:
+        directory = _require_data_dir(unit, command)
+    except ClientUnitError as exc:
+        return exc.message
+    flags = sorted({word.partition("=")[0] for word in command["argv"]})
     elsewhere = [
         flag for flag in flags if flag.lstrip("-").startswith("datadir.") and flag.lstrip("-") != _MIN_FREE_DISK_FLAG
     ]
     if elsewhere:
-        raise ClientUnitError(
-            f"{unit}.service uses {', '.join(elsewhere)}, so a copy of {client.data_dir} could miss part of its data. "
-            'Let each node sync its own execution client instead (evnode_execution_service: "")'
-        )
-    return client
+        return f"{unit}.service uses {', '.join(elsewhere)}, so a copy of {directory} could miss part of its data"
+    return None
 
 
 def read_unit(unit: str, *, host: Host | None = None) -> tuple[Raw, str]:
@@ -121,18 +129,7 @@ def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
             "install the execution client as that unit"
         )
     kind = _require_kind(unit, raw["binary"])
-    directory = data_dir(raw["arguments"])
-    if directory != data_dir(raw["arguments_by_root"]):
-        files = ", ".join(file["path"] for file in raw["unit_settings"]["exposed_files"])
-        raise ClientUnitError(
-            f"{unit}.service takes --datadir from {files}, which accounts other than root can write. Put it into "
-            "ExecStart= of the unit, and run systemctl daemon-reload"
-        )
-    if not directory or not os.path.isabs(directory):
-        raise ClientUnitError(
-            f"The command line of {unit}.service needs --datadir with an absolute path, but has {directory or 'none'}. "
-            "Add it there"
-        )
+    directory = _require_data_dir(unit, _command_of(raw))
     root = os.path.normpath(os.path.join(directory, kind.subdirectory))
     account = raw["account"]
     return ClientUnit(
@@ -144,13 +141,37 @@ def describe(unit: str, raw: t.Mapping[str, t.Any]) -> ClientUnit:
         directory,
         root,
         list(kind.host_files),
-        as_account(discovery.rights_of(account), lambda: disk.allocated_bytes(root)) or 0,
+        as_account(unit_command.rights_of(account), lambda: disk.allocated_bytes(root)) or 0,
         [
             os.path.join(raw["working_directory"], flag.value)
             for flag in parse_flags(raw["arguments"])
             if flag.name in SECRET_FILE_FLAGS and flag.value
         ],
     )
+
+
+def _command_of(raw: Mapping[str, t.Any]) -> dict[str, t.Any]:
+    return {
+        "argv": raw["arguments"],
+        "argv_by_root": raw["arguments_by_root"],
+        "exposed_files": raw["unit_settings"]["exposed_files"],
+    }
+
+
+def _require_data_dir(unit: str, command: Mapping[str, t.Any]) -> str:
+    directory = data_dir(command["argv"])
+    if directory != data_dir(command["argv_by_root"]):
+        files = ", ".join(file["path"] for file in command["exposed_files"])
+        raise ClientUnitError(
+            f"{unit}.service takes --datadir from {files}, which accounts other than root can write. Put it into "
+            "ExecStart= of the unit, and run systemctl daemon-reload"
+        )
+    if not directory or not os.path.isabs(directory):
+        raise ClientUnitError(
+            f"The command line of {unit}.service needs --datadir with an absolute path, but has {directory or 'none'}. "
+            "Add it there"
+        )
+    return directory
 
 
 def resolve_path(unit: str, raw: t.Mapping[str, t.Any], flag: str, value: str) -> str:
@@ -181,8 +202,7 @@ def _require_kind(unit: str, binary: str) -> ClientKind:
     if kind:
         return kind
     raise UnknownClientError(
-        f"{unit}.service runs {name or 'no binary'}, but only the data of geth and reth can be copied. Let each node "
-        'sync its own execution client instead (evnode_execution_service: "")'
+        f"{unit}.service runs {name or 'no binary'}, but only the data of geth and reth can be copied"
     )
 
 

@@ -33,7 +33,7 @@ from .._system.trusted_path import TrustedPath, join
 from .._types.config import ForeignYaml, ModeTexts, OnDisk
 from .._types.mode import Mode
 from .._types.readings import Raw
-from . import discovery, wrapper
+from . import discovery, node_files, unit_command, wrapper
 
 _MAX_FILE_BYTES = 1 << 20
 
@@ -53,11 +53,11 @@ def read(
     host = host or discovery.Host()
     properties = all_properties(f"{unit}.service", run=host.run)
     mode = _mode.detect(config_dir, unit, exists=properties["LoadState"] != "not-found", state_dir=state_dir)
-    account = discovery.read_account(properties)
-    rights = discovery.rights_of(account)
+    account = unit_command.read_account(properties)
+    rights = unit_command.rights_of(account)
     mode_variables = [join(config_dir, unit, "current", name) for name in ("args.env", DA_START)]
     variable_files = [file for file in properties["EnvironmentFiles"] if file[0] not in mode_variables]
-    command = discovery.read_command({**properties, "EnvironmentFiles": variable_files}, account)
+    command = unit_command.read_command({**properties, "EnvironmentFiles": variable_files}, account)
     binary = command["argv"][0] if command["argv"] else ""
     unit_paths = [path for path in (properties["FragmentPath"], *properties["DropInPaths"]) if path]
     texts = [_read_unit_text(path, rights) for path in unit_paths]
@@ -102,7 +102,7 @@ def read(
         "argument_variables": re.findall(r"\$\{?(\w+)", operator_line),
         "environment": [*properties["Environment"], *(f"{name}={value}" for name, value in wrapper_variables.items())],
         "variables": {name: value for name, value in command["environment"].items() if name not in ("HOME", "USER")},
-        "setting_types": discovery.read_setting_types({**account, "binary": binary}, host.run_as)
+        "setting_types": node_files.read_setting_types({**account, "binary": binary}, host.run_as)
         if runs_help
         else None,
     }

@@ -10,9 +10,9 @@ import functools
 import os
 import typing as t
 
-from .._member.da_config import read_da_settings, read_proxy_variables
-from .._member.da_gap import is_reading_gap, read_uptime_s
-from .._member.da_start import read_start_height
+from .._da.da_config import read_da_settings, read_proxy_variables
+from .._da.da_gap import is_reading_gap, read_uptime_s
+from .._da.da_start import read_start_height
 from .._node import da_client
 from .._node.da_history import find_lost_history
 from .._node.da_progress import included_height, read_progress, submitted_height

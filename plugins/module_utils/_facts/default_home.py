@@ -11,13 +11,14 @@ stopped.
 
 from __future__ import annotations
 
+import contextlib
 import os
 import re
 
 from .._node import flags
 from .._system import unit_file
 from .._system.as_user import AsUserError, UserRunner, temporary_home
-from .._system.files import read_bytes
+from .._system.files import read_text
 from .._system.trusted_path import TrustedPath, join
 
 # '      --home string   Root directory for application data (default "/home/chain/.evm")'
@@ -27,8 +28,8 @@ _DEFAULT = re.compile(r'^\s*--home string\s.*\(default "(/[\w./-]{1,255})"\)$', 
 def from_member_arguments(config_dir: TrustedPath, unit: str) -> str | None:
     """Return the home that the collection wrote into this host's member command lines, None if there are none."""
     for mode in ("raft", "follower"):
-        content = read_bytes(join(config_dir, unit, mode, "args.env"))
-        home = flags.parse(unit_file.read_arguments_file(content.decode("utf-8", "replace"))).home if content else None
+        text = read_text(join(config_dir, unit, mode, "args.env"))
+        home = flags.parse(unit_file.read_arguments_file(text)).home if text else None
         if home:
             return home
     return None
@@ -39,15 +40,20 @@ def from_help(binary: str, user: str, user_home: str, run: UserRunner) -> str | 
 
     The binary runs as ``user``, who may have replaced it. The caller decides whether root can trust the result.
     """
-    try:
-        with temporary_home(user) as scratch:
-            result = run([binary, "start", "--help"], user, home=scratch, timeout=10)
-    except (AsUserError, OSError):
-        return None
-    match = _DEFAULT.search(result.stdout + result.stderr) if result.rc == 0 else None
+    text, scratch = read_help(binary, user, run)
+    match = _DEFAULT.search(text)
     if not match:
         return None
     default = os.path.normpath(match[1])
     if not default.startswith(f"{scratch}/"):
         return default
     return os.path.normpath(user_home + default[len(scratch) :]) if os.path.isabs(user_home) else None
+
+
+def read_help(binary: str, user: str, run: UserRunner) -> tuple[str, str]:
+    """Return the help of ``start``, and the temporary HOME that the binary had. Both are empty if it fails."""
+    with contextlib.suppress(AsUserError, OSError), temporary_home(user) as scratch:
+        result = run([binary, "start", "--help"], user, home=scratch, timeout=10)
+        if result.rc == 0:
+            return result.stdout + result.stderr, scratch
+    return "", ""

@@ -7,8 +7,6 @@
 from __future__ import annotations
 
 import contextlib
-import ctypes
-import fcntl
 import hashlib
 import hmac
 import ipaddress
@@ -24,26 +22,31 @@ from collections.abc import Mapping, Sequence
 from .._member import new_member
 from .._member.incomplete_copy import list_directories
 from .._member.mode import MODES
+from .._member.node_memory import read_available_memory
 from .._member.seal import record_path, sealed_state
 from .._member.store import locate
+from .._member.unit_needs import UnitNeeds, read_unit_needs
 from .._node.databases import list_databases
 from .._node.execution import read_facts
 from .._node.peer_id import peer_id_in
 from .._node.rpc import bare_hex
 from .._system import as_account, disk, open_files, tools
 from .._system.errors import HaError
-from .._system.files import read_bytes, read_link, sha256_file
+from .._system.files import find_sha256, read_bytes, read_link, sha256_file
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR, STATE_DIR, handover_unit, is_managed_unit
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import PROC, find_socket_holders, listening_sockets, status
+from .._system.procfs import PROC, listening_sockets, status
 from .._system.selinux import missing_rules
 from .._system.service_account import service_account
 from .._system.systemd import show, systemd_version
 from .._system.trusted_path import TrustedPath, from_unit, join
 from . import client_unit as _client_unit
 from . import kernel, secret_storage, strays
+from .clock import is_clock_synchronized
+from .port_owners import find_listeners
+from .store_layout import find_reason_for_link
 from .wrapper import node_process
 
 _HOME = (
@@ -53,7 +56,6 @@ _HOME = (
 # Files modified within this many seconds are assumed to change constantly, and are copied while the node is stopped.
 _CHANGING_S = 60
 _UNITS = "/etc/systemd/system"
-_MAX_CLOCK_ERROR_US = 16_000_000
 # Debian and Ubuntu create this file when an upgrade needs a reboot (update-notifier-common).
 _REBOOT_REQUIRED = "/run/reboot-required"
 # Every host with apt has this timer, but it upgrades nothing without unattended-upgrades. That package's own service
@@ -120,7 +122,6 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         "addresses": addresses,
         "has_address": has_address(request.address, addresses) if request.address and addresses else None,
         "python": platform.python_version(),
-        "python_lacks": find_missing_python_features(),
         "root": os.geteuid() == 0,
         "systemd_version": systemd_version(run),
         "listening": listening,
@@ -138,6 +139,7 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         "kernel": {
             "rename_exchange": inspect(request.db_path and _existing_parent(request.db_path), kernel.can_exchange),
         },
+        "store_link_reason": _find_link_reason(request, account, run),
         "hostname": socket.gethostname(),
     }
     host.update(_read_unit(request, run))
@@ -146,7 +148,7 @@ def collect(request: HostQuery, *, run: Runner = _run, proc: TrustedPath = PROC)
         inspect(request.home, lambda home: _read_home(home, request.db_path and locate(request.db_path)))
         or dict.fromkeys(_HOME)
     )
-    host["binary_sha256"] = as_account.with_rights_for(request.binary, account, _checksum) if request.binary else None
+    host["binary_sha256"] = as_account.with_rights_for(request.binary, account, find_sha256) if request.binary else None
     host["raft_dir_entries"] = inspect(request.raft_dir, _list_directory)
     if request.role:
         host.update(_find_refusals(request, account, host["binary_sha256"]))
@@ -206,6 +208,16 @@ def _read_node_state(
     return state
 
 
+def _find_link_reason(request: HostQuery, account: as_account.Account, run: Runner) -> str | None:
+    if not (request.role and request.unit and request.db_path):
+        return None
+    try:
+        unit = read_unit_needs(f"{request.unit}.service", run) if request.role == "sequencer" else UnitNeeds()
+        return find_reason_for_link(request.db_path, unit, account)
+    except (HaError, OSError):
+        return None
+
+
 def _digest_secrets(request: HostQuery, account: as_account.Account) -> dict[str, t.Any]:
     """Hosts compare secrets by an HMAC: without the run's key, a weak secret cannot be guessed from it."""
     key = (request.run_key or secrets.token_hex()).encode()
@@ -247,34 +259,12 @@ def has_address(address: str, addresses: Sequence[str]) -> bool | None:
         return None
 
 
-def find_listeners(sockets: dict[int, set[str]], proc: TrustedPath = PROC) -> dict[str, str]:
-    """Return the process that listens on each port, as ``name[pid]``. Ports without a visible process are omitted."""
-    ports = {inode: port for port, inodes in sockets.items() for inode in inodes}
-    return {
-        str(ports[inode]): f"{(_read_lines(f'{proc}/{pid}/comm') or ['?'])[0].strip()}[{pid}]"
-        for pid, inode in find_socket_holders(ports, proc)
-    }
-
-
 def _paths_to_write(request: HostQuery) -> list[str]:
     """Return the paths that a migration writes on this host. An existing binary is not rewritten."""
     paths = [request.home, request.db_path, request.raft_dir, request.config_dir, request.state_dir, _UNITS]
     if request.binary and not os.path.exists(request.binary):
         paths.append(request.binary)
     return [path for path in paths if path]
-
-
-def is_clock_synchronized() -> bool | None:
-    """Return whether the kernel's clock is synchronized by NTP or PTP; None if the kernel cannot be queried.
-
-    timedatectl reports the same, but starts a service that leaves directories behind.
-    """
-    timex = (ctypes.c_long * 64)()  # struct timex; its fourth word is maxerror, in microseconds
-    try:
-        state = ctypes.CDLL(None, use_errno=True).adjtimex(timex)
-    except (OSError, AttributeError):
-        return None
-    return None if state < 0 else timex[3] < _MAX_CLOCK_ERROR_US
 
 
 def read_memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[str, int | None]:
@@ -285,7 +275,7 @@ def read_memory(proc: TrustedPath = PROC, node_pid: int | None = None) -> dict[s
     swap, unused = values.get("SwapTotal"), values.get("SwapFree")
     return {
         "total": values.get("MemTotal"),
-        "available": values.get("MemAvailable"),
+        "available": read_available_memory(proc),
         "swapped": None if swap is None or unused is None else swap - unused,
         # Excludes mapped files, which the kernel can evict.
         "node": values.get("RssAnon"),
@@ -302,12 +292,6 @@ def find_auto_upgrades(run: Runner = _run) -> list[str]:
     states = _stdout_of(run, "systemctl", "is-active", *_AUTO_UPGRADE_UNITS).split()
     active = [unit for unit, state in zip(_AUTO_UPGRADE_UNITS, states) if state == "active"]
     return [unit for unit in active if unit != _APT_TIMER or tools.find("unattended-upgrade")]
-
-
-def find_missing_python_features() -> list[str]:
-    """Return the Linux interfaces that this Python lacks because it was built against an old C library."""
-    needed = ((os, "memfd_create"), (fcntl, "F_ADD_SEALS"))
-    return [f"{module.__name__}.{name}" for module, name in needed if not hasattr(module, name)]
 
 
 def _read_unit(request: HostQuery, run: Runner) -> dict[str, t.Any]:
@@ -348,10 +332,6 @@ def _read_home(home: TrustedPath, db_path: str | None) -> dict[str, t.Any]:
         facts["checkpoint_bytes"] = disk.checkpoint_bytes(db_path)
         facts["changing_bytes"] = disk.checkpoint_bytes(db_path, _CHANGING_S)
     return facts
-
-
-def _checksum(path: TrustedPath) -> str | None:
-    return sha256_file(path) if os.path.isfile(path) else None
 
 
 def _list_directory(directory: str) -> list[str] | None:

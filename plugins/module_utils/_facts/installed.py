@@ -2,61 +2,54 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Read the settings with which a host's services were installed, by any release."""
+"""Read the settings with which a host's services were installed."""
 
 from __future__ import annotations
 
-import contextlib
-import json
 import os
-import typing as t
 
-from .._member.client_proxy import has_local_filters, record_path
-from .._system import unit_file
-from .._system.errors import HaError
-from .._system.files import read_bytes, read_link
-from .._system.paths import UNITS
+from .._proxy.client_peers import read_peers
+from .._proxy.client_proxy import has_local_filters, read_proxy, record_path
+from .._records.services import SERVICES, Services
+from .._system.files import read_link
+from .._system.paths import CONFIG_DIR, UNITS
 from .._system.service_names import DA_MONITOR, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .._types.installed import InstalledSettings
 from .protections import nft_problem, raft_rules_path
 
 
-def read_installed_settings(unit: str, unit_dir: TrustedPath = UNITS) -> InstalledSettings:
-    """Never raises: a damaged unit must not prevent the run that repairs it, or a rollback."""
-    watch, monitor = (_read_argument(join(unit_dir, service_unit(kind, unit))) for kind in (WATCH, DA_MONITOR))
+def read_installed_settings(
+    unit: str, unit_dir: TrustedPath = UNITS, config_dir: TrustedPath = CONFIG_DIR
+) -> InstalledSettings:
+    """Never raises: a damaged record must not prevent the run that repairs it, or a rollback."""
+    services, peers = SERVICES.find(join(config_dir, unit)) or Services(), read_peers(unit)
+    watch, monitor = (join(unit_dir, service_unit(kind, unit)) for kind in (WATCH, DA_MONITOR))
+    has_watch = services.watch_port is not None and os.path.isfile(watch)
+    has_monitor = services.self_repair is not None and os.path.isfile(monitor)
+    repairs = has_monitor and bool(services.self_repair)
     installed: InstalledSettings = {
         "client_proxy": os.path.exists(record_path(unit)),
-        "local_filters": False,
-        "self_repair": None if monitor is None else bool(monitor.get("self_repair")),
-        "watch_port": None,
-        "has_services": watch != {} and monitor != {},
+        "local_filters": has_local_filters(unit),
+        "execution_peering": bool(peers and peers.is_enabled),
+        "self_repair": None if _is_masked(monitor) else repairs,
+        "watch_port": None if _is_masked(watch) else services.watch_port if has_watch else 0,
+        "has_services": (has_watch or _is_masked(watch)) and (has_monitor or _is_masked(monitor)),
+        "is_outdated": services.has_outdated_unit or services.has_outdated_services,
         "raft_firewall": _has_raft_firewall(unit),
-        "repair_intake_ports": [],
-        "repair_client_unit": "",
+        "repair_intake_ports": services.repair_intake_ports if repairs else [],
+        "repair_client_unit": services.repair_client_unit if repairs else "",
     }
-    if monitor and isinstance(repair := monitor.get("self_repair"), dict):
-        installed["repair_intake_ports"] = repair.get("intake_ports") or []
-        installed["repair_client_unit"] = repair.get("client_unit") or ""
-    with contextlib.suppress(HaError):
-        installed["local_filters"] = has_local_filters(unit)
-    if watch is not None:
-        installed["watch_port"] = watch["port"] if isinstance(watch.get("port"), int) else 0
+    if (proxy := read_proxy(unit)) and proxy.rpc:
+        installed["rpc"] = proxy.rpc
     return installed
+
+
+def _is_masked(path: TrustedPath) -> bool:
+    return read_link(path) == os.devnull
 
 
 def _has_raft_firewall(unit: str) -> bool | None:
     if os.path.exists(raft_rules_path(unit)):
         return True
     return None if nft_problem() else False
-
-
-def _read_argument(path: TrustedPath) -> dict[str, t.Any] | None:
-    """Return the JSON argument of a service, empty if it has none; None if the service is masked."""
-    with contextlib.suppress(HaError, IndexError, TypeError, ValueError):
-        if read_link(path) == os.devnull:
-            return None
-        settings = unit_file.service_settings((read_bytes(path) or b"").decode())
-        command = unit_file.list_values(settings, "ExecStart")[-1]
-        return dict(json.loads(unit_file.split_variable(command)[-1]))
-    return {}

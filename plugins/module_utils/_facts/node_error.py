@@ -10,11 +10,12 @@ import contextlib
 import re
 from collections.abc import Iterable, Sequence
 
-from .._member.da_config import read_da_settings
+from .._da.da_config import read_da_settings
 from .._system.errors import HaError, printable
 from .._system.masking import mask_log_line
 from .._system.process import Runner
 from .._system.process import run as _run
+from .._system.systemd import query_journal
 from .._system.unit_secrets import read_unit_secrets
 
 _FATAL = r"^(Error:|Fatal:|fatal error:|panic:|SIG[A-Z]+:)|Failed at step|killed by the OOM killer"
@@ -26,8 +27,8 @@ _ROUTINE = re.compile("leader lock lost|leadership lost|context canceled|raft-ha
 def read_error_lines(unit: str, seconds: float = 900, *, run: Runner = _run) -> list[str]:
     """Return the unit's last fatal errors of these seconds, or else its last logged ones, oldest first."""
     for pattern in (_FATAL, _LOGGED):
-        query = ["--output=cat", f"--since=-{seconds:.0f}s", f"--grep={pattern}", "--reverse", "--lines=10"]
-        output = run(["journalctl", "--no-pager", "--quiet", *query, "--unit", unit]).stdout
+        query = [f"--since=-{seconds:.0f}s", f"--grep={pattern}", "--reverse", "--lines=10"]
+        output = query_journal(*query, "--unit", unit, run=run).stdout
         if lines := [line for line in reversed(output.splitlines()) if not _ROUTINE.search(line[-200:])]:
             return lines
     return []

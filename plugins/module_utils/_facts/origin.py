@@ -20,13 +20,24 @@ from collections.abc import Iterator, Mapping, Sequence
 from .._node import flags
 from .._system.as_user import UserRunner, run_engine_as
 from .._system.errors import HaError, printable
-from .._system.files import FileError, read_bytes, read_link
+from .._system.files import FileError, read_link
 from .._system.json_text import parse_json
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.procfs import PROC, credentials, executable, stat_fields
-from .._system.systemd import read_main_pid
-from .._system.trusted_path import TrustedPath, join
+from .._system.procfs import (
+    PROC,
+    credentials,
+    executable,
+    list_ancestors,
+    list_pids,
+    read_argv,
+    read_entry,
+    read_stat,
+    read_variable,
+)
+from .._system.systemd import find_main_pid
+from .._system.trust import name_of_user
+from .._system.trusted_path import TrustedPath, is_within, join
 
 # How a node was started.
 UNIT = "unit"
@@ -120,6 +131,7 @@ class Container:
     compose_files: tuple[str, ...] = ()
     compose_directory: str | None = None
     compose_env_files: tuple[str, ...] = ()
+    compose_dependencies: tuple[str, ...] = ()
     network_mode: str = ""
     networks: tuple[str, ...] = ()
     published_ports: tuple[PublishedPort, ...] = ()
@@ -161,7 +173,7 @@ def read(
     process = _process(pid, proc)
     if process is None:
         return None
-    cgroup = read_cgroup(join(proc, str(pid), "cgroup"))
+    cgroup = read_cgroup(pid, proc)
     container = None
     if cgroup.container_id:
         container = _container(cgroup, run=run, run_as=run_as)
@@ -169,10 +181,10 @@ def read(
             container = dataclasses.replace(container, started_by_unit=cgroup.unit or _client_unit(container, proc))
     ancestors = tuple(_ancestors(pid, proc))
     kind, manager = _kind(cgroup, ancestors)
-    main_pid = _main_pid(str(cgroup.unit), run) if kind == UNIT else None
+    main_pid = find_main_pid(str(cgroup.unit), run=run) if kind == UNIT else None
     if kind == UNIT and main_pid not in (pid, *(ancestor.pid for ancestor in ancestors)):
         kind = PROCESS  # a process from cron or a login stays in their unit after they exit
-    home = _home(process, join(proc, str(pid)))
+    home = _home(process, proc)
     home_mount = _mount_of(home, container.mounts) if home and container else None
     return Origin(
         process=process,
@@ -184,7 +196,7 @@ def read(
         home_mount=home_mount,
         unit=cgroup.unit,
         main_pid=main_pid,
-        terminal=_terminal(f"{proc}/{pid}/stat"),
+        terminal=_terminal(pid, proc),
         manager=manager,
         ancestors=ancestors,
         container=container,
@@ -248,10 +260,10 @@ class Cgroup(t.NamedTuple):
     """The account whose own systemd started the process, None for the system's."""
 
 
-def read_cgroup(path: TrustedPath) -> Cgroup:
+def read_cgroup(pid: int, proc: TrustedPath = PROC) -> Cgroup:
     """Parse ``/proc/PID/cgroup`` (v1 or v2), skipping lines without a unit or container."""
     # Not splitlines(): an account names the cgroups below its own, and may put a carriage return into a name.
-    for line in _read_proc_file(path).split("\n"):
+    for line in read_entry(pid, "cgroup", proc, max_bytes=_MAX_COMMAND_LINE_BYTES).split("\n"):
         parts = line.split(":", 2)[-1].split("/")
         managers = [match for match in map(_USER_MANAGER.match, parts) if match]
         units = [part for part in parts if part.endswith((".service", ".scope")) and not _CONTAINER.match(part)]
@@ -270,50 +282,35 @@ def read_cgroup(path: TrustedPath) -> Cgroup:
     return Cgroup("no unit", None, None, "", None)
 
 
-def _read_proc_file(path: TrustedPath) -> str:
-    try:
-        return (read_bytes(path, max_bytes=_MAX_COMMAND_LINE_BYTES) or b"").decode("utf-8", "replace")
-    except FileError:
-        return ""  # the process has exited, or its command line is too long for a node
-
-
 def _process(pid: int, proc: TrustedPath) -> Process | None:
-    base = join(proc, str(pid))
-    fields, owner = stat_fields(f"{base}/stat"), credentials(pid, proc)
-    if len(fields) < 20 or owner is None:
+    stat, owner = read_stat(pid, proc), credentials(pid, proc)
+    if stat is None or owner is None:
         return None
-    command_line = _read_proc_file(join(base, "cmdline"))
+    arguments = read_argv(pid, proc, max_bytes=_MAX_COMMAND_LINE_BYTES)
+    while arguments and not arguments[-1]:  # the padding of a process that has changed its title
+        arguments.pop()
     return Process(
         pid=pid,
-        started=int(fields[19]),
+        started=stat.started,
         uid=owner.uid,
-        user=_user_name(owner.uid),
-        name=_read_proc_file(join(base, "comm")).strip(),
-        arguments=tuple(command_line.rstrip("\0").split("\0")) if command_line else (),
+        user=name_of_user(owner.uid),
+        name=read_entry(pid, "comm", proc).strip(),
+        arguments=tuple(arguments),
     )
 
 
-def _user_name(uid: int) -> str:
-    try:
-        return pwd.getpwuid(uid).pw_name
-    except KeyError:
-        return str(uid)
-
-
 def _ancestors(pid: int, proc: TrustedPath) -> Iterator[Process]:
-    for _depth in range(_MAX_ANCESTORS):
-        fields = stat_fields(f"{proc}/{pid}/stat")
-        pid = int(fields[1]) if len(fields) > 1 else 0
-        process = _process(pid, proc) if pid > 1 else None
+    for parent in list_ancestors(pid, proc)[:_MAX_ANCESTORS]:
+        process = _process(parent, proc) if parent > 1 else None
         if process is None:
             return
         yield process
 
 
-def _terminal(stat: str) -> str | None:
+def _terminal(pid: int, proc: TrustedPath) -> str | None:
     """Return the controlling terminal of a process (proc(5): ``tty_nr``)."""
-    fields = stat_fields(stat)
-    number = int(fields[4]) if len(fields) > 4 else 0
+    stat = read_stat(pid, proc)
+    number = stat.terminal if stat else 0
     major, minor = (number >> 8) & 0xFFF, (number & 0xFF) | ((number >> 12) & 0xFFF00)
     if 136 <= major <= 143:
         return f"pts/{(major - 136) * 256 + minor}"
@@ -340,26 +337,20 @@ def _kind(cgroup: Cgroup, ancestors: Sequence[Process]) -> tuple[str, str | None
     return (UNIT if cgroup.user_id is None else USER_UNIT), None
 
 
-def _main_pid(unit: str, run: Runner) -> int | None:
-    try:
-        return read_main_pid(unit, run=run) or None
-    except HaError:
-        return None
-
-
-def _home(process: Process, base: TrustedPath) -> str | None:
+def _home(process: Process, proc: TrustedPath) -> str | None:
     """Return the node's home as the process sees it, from its command line or its variable HOME."""
     try:
         home = flags.parse(process.arguments[1:]).home
     except HaError:
         return None
+    base = join(proc, str(process.pid))
     if home:
         return os.path.normpath(os.path.join(read_link(f"{base}/cwd") or "/", home))
-    variables = dict(item.partition("=")[::2] for item in _read_proc_file(join(base, "environ")).split("\0"))
-    if not variables.get("HOME"):
+    variable = read_variable(process.pid, "HOME", proc)
+    if not variable:
         return None
     # The default is $HOME/.<application>, and that name is compiled in. The file name is only the best guess.
-    user_home = os.path.normpath(variables["HOME"])
+    user_home = os.path.normpath(variable)
     in_use = _dot_directories_in_use(user_home, base)
     guess = f".{os.path.basename(process.arguments[0])}" if process.arguments else None
     name = in_use.pop() if len(in_use) == 1 else guess
@@ -378,7 +369,7 @@ def _dot_directories_in_use(user_home: str, base: str) -> set[str]:
 
 def _mount_of(path: str, mounts: Sequence[Mount]) -> Mount | None:
     """Return the innermost mount that holds a path of the container."""
-    containing = [mount for mount in mounts if f"{path}/".startswith(f"{mount.destination.rstrip('/')}/")]
+    containing = [mount for mount in mounts if is_within(path, mount.destination)]
     return max(containing, key=lambda mount: len(mount.destination), default=None)
 
 
@@ -417,7 +408,7 @@ def engine_runner(
 
 def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
     identity = str(cgroup.container_id)
-    user = _user_name(cgroup.user_id) if cgroup.user_id is not None else None
+    user = name_of_user(cgroup.user_id) if cgroup.user_id is not None else None
     unread = Container(identity, cgroup.engine, user)
     if cgroup.engine not in ("docker", "podman"):
         return dataclasses.replace(unread, unread=f"inspecting {cgroup.engine} containers is not supported")
@@ -441,12 +432,12 @@ def _container(cgroup: Cgroup, *, run: Runner, run_as: UserRunner) -> Container:
 
 def _client_unit(container: Container, proc: TrustedPath) -> str | None:
     """Return the service in which an engine client, such as ``docker run``, is attached to this container."""
-    for name in os.listdir(proc):
-        command = _read_proc_file(join(proc, name, "cmdline")).rstrip("\0").split("\0") if name.isdigit() else [""]
+    for pid in list_pids(proc):
+        command = read_argv(pid, proc, max_bytes=_MAX_COMMAND_LINE_BYTES) or [""]
         if os.path.basename(command[0]) in ENGINE_CLIENTS and _starts_container(
-            command, read_link(f"{proc}/{name}/cwd") or "", container
+            command, read_link(f"{proc}/{pid}/cwd") or "", container
         ):
-            cgroup, owner = read_cgroup(join(proc, name, "cgroup")), credentials(name, proc)
+            cgroup, owner = read_cgroup(pid, proc), credentials(pid, proc)
             if not cgroup.unit or not cgroup.unit.endswith(".service") or cgroup.container_id or owner is None:
                 continue
             # Any account can start a process of that name, and root masks a system unit that runs a Podman container.
@@ -471,6 +462,8 @@ def with_inspect_output(container: Container, reply: Mapping[str, t.Any]) -> Con
     labels = config.get("Labels") or {}
     files = str(labels.get("com.docker.compose.project.config_files") or "")
     env_files = str(labels.get("com.docker.compose.project.environment_file") or "")
+    # "evnode:service_started:false,reth:service_healthy:true"
+    dependencies = str(labels.get("com.docker.compose.depends_on") or "")
     return dataclasses.replace(
         container,
         name=str(reply["Name"]).lstrip("/"),
@@ -485,6 +478,7 @@ def with_inspect_output(container: Container, reply: Mapping[str, t.Any]) -> Con
         compose_files=tuple(filter(None, files.split(","))),
         compose_directory=labels.get("com.docker.compose.project.working_dir"),
         compose_env_files=tuple(filter(None, env_files.split(","))),
+        compose_dependencies=tuple(entry.partition(":")[0] for entry in dependencies.split(",") if entry),
         network_mode=str(host.get("NetworkMode") or ""),
         networks=tuple(sorted(network.get("Networks") or {})),
         published_ports=tuple(port_bindings(reply)),

@@ -6,21 +6,28 @@
 
 from __future__ import annotations
 
-import os
 import typing as t
+from collections.abc import Collection, Iterable
 from urllib.parse import urlsplit
 
-from .._member.client_peers import read_peers
 from .._node.client_flags import PEERS_PORT, parse_flags
-from .._system.files import read_bytes, read_link
-from .._system.procfs import ESTABLISHED, LISTEN, PROC, TcpSocket, find_socket_holders, tcp_sockets
+from .._proxy.client_peers import read_peers
+from .._system.files import read_link
+from .._system.ip_stack import interface_addresses
+from .._system.procfs import (
+    ESTABLISHED,
+    LISTEN,
+    PROC,
+    TcpSocket,
+    find_socket_holders,
+    list_pids,
+    read_argv,
+    tcp_sockets,
+)
 from .._system.trusted_path import TrustedPath, join
 from . import origin
-from .discovery import interface_addresses
 
 if t.TYPE_CHECKING:
-    from collections.abc import Collection, Iterable
-
     from .._system.process import Runner
     from .._types.clients import P2pPeer, P2pPeers
 
@@ -55,8 +62,7 @@ def _find_client_ports(unit: str, execution_url: str) -> set[int]:
     port = urlsplit(execution_url if "//" in execution_url else f"//{execution_url}").port
     inodes = [sock.inode for sock in tcp_sockets() if sock.state == LISTEN and sock.port == port]
     for pid, _inode in find_socket_holders(inodes):
-        content = read_bytes(join(PROC, str(pid), "cmdline")) or b""
-        return {port_of_client(content.decode("utf-8", "replace").split("\0"))}
+        return {port_of_client(read_argv(pid))}
     return {PEERS_PORT.default}
 
 
@@ -115,10 +121,10 @@ def _find_container_networks(proc: TrustedPath) -> dict[str, int]:
     """Return the first process in each network namespace of a container."""
     host = read_link(f"{proc}/self/ns/net")
     found: dict[str, int] = {}
-    for pid in sorted(int(name) for name in os.listdir(proc) if name.isdigit()):
+    for pid in list_pids(proc):
         network = read_link(f"{proc}/{pid}/ns/net")
         if not network or network == host or network in found:
             continue
-        if origin.read_cgroup(join(proc, str(pid), "cgroup")).container_id:
+        if origin.read_cgroup(pid, proc).container_id:
             found[network] = pid
     return found

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import concurrent.futures
+import contextlib
 import errno
 import glob
 import os
@@ -19,12 +20,12 @@ from collections.abc import Mapping, Sequence
 from .._node.http_client import resolve_host
 from .._system import root_port
 from .._system.errors import HaError
-from .._system.files import read_bytes
+from .._system.files import read_text
 from .._system.paths import CONFIG_DIR, MODE_FILES, STATE_DIR
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
-from .._system.systemd import TransientUnit, launch, log_summary, read_main_pid, show, stop_and_reset
+from .._system.systemd import TransientUnit, find_main_pid, launch, log_summary, show, stop_and_reset
 from .._system.trusted_path import TrustedPath, join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 
@@ -73,10 +74,10 @@ def raft_ports_of_chains(config_dir: TrustedPath = CONFIG_DIR, state_dir: Truste
     ports = {}
     for mode_dir in sorted(glob.glob(os.path.join(glob.escape(config_dir), "*", "raft"))):
         unit = os.path.basename(os.path.dirname(mode_dir))
-        text = "\n".join(_read_text(join(config_dir, unit, "raft", name)) for name in MODE_FILES)
+        text = "\n".join(read_text(join(config_dir, unit, "raft", name)) for name in MODE_FILES)
         port, directory = _RAFT_ADDRESS.search(text), _NUMBERED_DIRECTORY.search(text)
         if port:
-            number = _read_text(join(state_dir, unit, "cluster")).strip()
+            number = read_text(join(state_dir, unit, "cluster")).strip()
             number = number if number.isdigit() else directory[1] if directory else "1"
             first = int(port[1]) - (int(number) - 1) % 2
             ports.update({first: unit, first + 1: unit})
@@ -99,10 +100,6 @@ def find_used_ports(first: int, count: int = 100) -> list[dict[str, t.Any]]:
         for port in range(first, first + count)
         if port in chains or port in listening
     ]  # fmt: skip
-
-
-def _read_text(path: TrustedPath) -> str:
-    return (read_bytes(path) or b"").decode("utf-8", "replace")
 
 
 def targets(peers: Sequence[Mapping[str, t.Any]], ports: Sequence[int]) -> list[Target]:
@@ -154,10 +151,7 @@ def listen(
 
 def find_probe_ports(*, run: Runner = _run) -> set[int]:
     """Return the ports that ``listen`` has open."""
-    try:
-        pid = read_main_pid(UNIT, run=run)
-    except HaError:  # a host without systemd
-        return set()
+    pid = find_main_pid(UNIT, run=run)
     return {sock.port for sock in listening_sockets_of(pid)} if pid else set()
 
 
@@ -249,7 +243,9 @@ def _try_connect(target: Target, timeout: float, as_root: bool) -> dict[str, t.A
             probe.settimeout(timeout)
             began = time.monotonic()
             try:
-                probe.connect(socket_address)
+                # A reset comes only after the handshake, for example from a proxy that does not admit this host yet.
+                with contextlib.suppress(ConnectionResetError):
+                    probe.connect(socket_address)
                 result["source"] = str(probe.getsockname()[0])
             except ConnectionRefusedError as exc:
                 result.update(state="refused", reason=exc.strerror)

@@ -6,22 +6,24 @@
 
 from __future__ import annotations
 
-import json
 import os
 import typing as t
 
 from .._member import guard_state
-from .._member.store import Store, operator_path
-from .._system import systemd, tools
-from .._system.as_account import Account
+from .._member.store import SENTINEL, Store, is_nested, is_store_directory, list_unlinked, locate, operator_path
+from .._records.node import RAFT_STATE, node_record
+from .._records.store import Record
+from .._system import immutable, systemd, tools
+from .._system.as_account import Account, with_account
 from .._system.duties import read_failed_duties
+from .._system.errors import printable
 from .._system.files import read_bytes, read_link
 from .._system.nftables import table_name
 from .._system.paths import CONFIG_DIR, STATE_DIR, raft_firewall_name
 from .._system.playbook import playbook_command
 from .._system.process import ProcessError, Runner
 from .._system.process import run as _run
-from .._system.service_names import DAEMONS, GUARD, WATCH, service_unit
+from .._system.service_names import DAEMONS, DRAIN, GUARD, WATCH, service_unit
 from .._system.trusted_path import TrustedPath, join
 from .._types.mode import Mode
 from .kernel import can_destroy_sockets
@@ -38,6 +40,12 @@ class Problem(t.NamedTuple):
     """The playbook that the remedy asks to run."""
 
 
+STORE_LINK_PROBLEM = Record("store-link-problem.json", Problem)
+"""Why the last attempt to install the store link has failed."""
+STORE_DIRECTORY_PROBLEM = Record("store-directory-problem.json", Problem)
+"""What keeps this host from having a store directory."""
+
+
 def find_missing(
     unit: str, *, run: Runner = _run, config_dir: TrustedPath = CONFIG_DIR, state_dir: TrustedPath = STATE_DIR
 ) -> list[dict[str, str | None]]:
@@ -47,15 +55,27 @@ def find_missing(
         "raft-firewall": firewall,
         "raft-accounts": None if firewall else _raft_accounts_problem(unit, run),
         "store-link": _store_link_problem(unit, config_dir, state_dir),
+        "backup-jobs": _archive_problem(unit, config_dir, state_dir),
         "dead-connections": _socket_destroy_problem(run),
         "guard": _service_problem(service_unit(GUARD, unit), run),
         "guard-raft-log": _guard_raft_log_problem(unit),
         "guard-margin": _guard_margin_problem(unit),
         "store-flush": _store_flush_problem(unit),
         "watch": _service_problem(service_unit(WATCH, unit), run, may_be_disabled=True),
+        "drain": _drain_problem(unit, run),
+        "records": _records_problem(unit, config_dir),
         "service-duties": _failed_duties_problem(unit),
     }
     return [{"protection": name, **problem._asdict()} for name, problem in problems.items() if problem]
+
+
+def _records_problem(unit: str, config_dir: TrustedPath) -> Problem | None:
+    """Without these, checks and services would take the member for one without peers, or for a finalized one."""
+    directory = join(config_dir, unit)
+    for record in (node_record(Mode.RAFT), RAFT_STATE):
+        if not record.find(directory):
+            return Problem(f"{record.path(directory)} is missing or damaged", RERUN, "repair")
+    return None
 
 
 def nft_problem(run: Runner = _run) -> Problem | None:
@@ -90,11 +110,6 @@ def raft_rules_path(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> TrustedP
     return join(config_dir, unit, "raft-port.nft")
 
 
-def store_link_problem_path(unit: str, state_dir: TrustedPath = STATE_DIR) -> TrustedPath:
-    """Return the file in which the last attempt to install the store link recorded its ``Problem``."""
-    return join(state_dir, unit, "store-link-problem.json")
-
-
 def _raft_rules_problem(unit: str, config_dir: TrustedPath, run: Runner) -> Problem | None:
     if not os.path.exists(raft_rules_path(unit, config_dir)):
         return Problem(
@@ -116,19 +131,51 @@ def _raft_accounts_problem(unit: str, run: Runner) -> Problem | None:
     return Problem("its nftables rules are not loaded", f"{RERUN} and read its warnings", "repair")
 
 
-def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
+def _find_store(unit: str, config_dir: TrustedPath) -> Store | None:
     modes = join(config_dir, unit)
     # In mode single the link always points to the store, so its path is known without the sequencer's profile.
     path = read_link(join(modes, "single", "store"))
-    store = Store(operator_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
+    return Store(operator_path(path), modes, Account(os.geteuid(), os.getegid())) if path else None
+
+
+def _archive_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
+    store = _find_store(unit, config_dir)
+    if not store or not store.is_linked():
+        return None
+    if is_nested(store.db_path):
+        target = read_link(locate(store.db_path))
+        reason = f"{locate(store.db_path)} is a link to {printable(target or '')}"
+        return Problem(reason, "add that directory to your backup jobs") if target else None
+    if problem := STORE_DIRECTORY_PROBLEM.find(join(state_dir, unit)):
+        return problem._replace(reason=f"{store.db_path} is a link, because {problem.reason}")
+    # A restart writes only the configuration of the mode raft.
+    is_written = os.fsencode(store.own) not in (read_bytes(join(config_dir, unit, Mode.FOLLOWER, "args.env")) or b"")
+    playbook = "restart" if is_written else "repair"
+    return Problem(
+        f"{store.db_path} is a link until the node runs with the current configuration",
+        f"add {store.own} to your backup jobs until you have run {playbook_command(playbook)}",
+        playbook,
+    )
+
+
+def _find_directory_damage(db_path: TrustedPath) -> str:
+    if not immutable.is_set(join(db_path, SENTINEL)):
+        return f"{db_path}/{SENTINEL} is not immutable, so unsafe-clean would delete the block store"
+    names = list_unlinked(db_path)
+    return f"{db_path}/{printable(names[0])} is missing, or is not the link any more" if names else ""
+
+
+def _store_link_problem(unit: str, config_dir: TrustedPath, state_dir: TrustedPath) -> Problem | None:
+    store = _find_store(unit, config_dir)
+    if store and is_store_directory(store.db_path):
+        directory = os.lstat(store.db_path)
+        if reason := with_account(Account(directory.st_uid, directory.st_gid), store.db_path, _find_directory_damage):
+            return Problem(reason, RERUN, "repair")
     is_linked = store is not None and store.is_linked()
     if store and is_linked and Mode.RAFT not in store.open_modes():
         return None
-    if recorded := read_bytes(store_link_problem_path(unit, state_dir)):
-        problem = Problem(**json.loads(recorded))
-        # The file has only the two texts, because released versions fail on any other key.
-        remedy = problem.remedy.replace(playbook_command("migrate"), playbook_command("repair"))  # up to 1.3.0
-        return Problem(problem.reason, remedy, "repair" if RERUN in remedy else None)
+    if problem := STORE_LINK_PROBLEM.find(join(state_dir, unit)):
+        return problem._replace(command="repair" if RERUN in problem.remedy else None)
     if is_linked:
         return Problem(
             "the node was started with the old path of the block store", f"run {playbook_command('restart')}", "restart"
@@ -148,13 +195,28 @@ def _service_problem(service: str, run: Runner, *, may_be_disabled: bool = False
     state = systemd.show(service, ["LoadState", "ActiveState", "UnitFileState"], run=run)
     if may_be_disabled and state.get("UnitFileState") in ("disabled", "masked"):
         return None
-    # Earlier releases installed the services at the end of a migration.
+    # A service that is not installed is an unfinished migration or upgrade, which has a finding of its own.
     if state.get("LoadState") not in ("loaded", "masked") or state.get("ActiveState") == "active":
         return None
     return Problem(
         f"{service} is {state.get('ActiveState')}",
         f"read 'journalctl -u {service}' on the host, and run 'systemctl enable --now {service}'",
     )
+
+
+def _drain_problem(unit: str, run: Runner) -> Problem | None:
+    """The drain service starts and stops with the node, and the operator may have turned it off."""
+    service = service_unit(DRAIN, unit)
+    state = systemd.show(service, ["LoadState", "ActiveState", "UnitFileState", "Job"], run=run)
+    if state.get("LoadState") == "not-found":
+        return Problem(f"{service} is not installed", RERUN, "repair")
+    is_stopped = state.get("ActiveState") in systemd.STOPPED_STATES and not state.get("Job")
+    if not is_stopped or state.get("UnitFileState") in ("disabled", "masked"):
+        return None
+    node = systemd.show(f"{unit}.service", ["ActiveState", "Job"], run=run)
+    if node.get("ActiveState") != "active" or node.get("Job"):
+        return None
+    return Problem(f"{service} is {state['ActiveState']}", RERUN, "repair")
 
 
 def _guard_raft_log_problem(unit: str) -> Problem | None:

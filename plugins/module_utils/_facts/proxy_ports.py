@@ -11,18 +11,18 @@ import re
 import typing as t
 from urllib.parse import urlsplit
 
-from .._member import listeners
-from .._member.client_proxy import are_loopback
 from .._node.client_flags import LISTENERS
 from .._node.flags import execution_url
+from .._proxy import listeners
+from .._proxy.client_proxy import are_loopback
 from .._system import systemd
 from .._system.errors import HaError
 from .._system.host_port import host_of, split_address
 from .._system.procfs import executable, find_socket_holders, listening_sockets, listening_sockets_of
 from . import origin
 from .client_unit import kind_of
-from .discovery import start_arguments
 from .status import StatusQuery, find_addresses
+from .unit_command import start_arguments
 from .wrapper import node_process
 
 

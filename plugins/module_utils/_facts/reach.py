@@ -8,24 +8,22 @@ from __future__ import annotations
 
 import concurrent.futures
 import ipaddress
-import re
 import typing as t
 from urllib.parse import urlsplit
 
-from .._member.client_peers import read_peers as read_client_peers
-from .._member.client_proxy import Proxy, read_proxy
-from .._member.drain_mark import is_drained
+from .._drain.drain_mark import is_drained
 from .._member.mode import cluster_number
-from .._member.proxy_probe import ProxyError, probe_client_ports
-from .._member.service_probe import list_unanswered_ports
+from .._proxy.client_peers import read_peers as read_client_peers
+from .._proxy.client_proxy import Proxy, read_current_proxy, read_proxy
+from .._proxy.proxy_probe import ProxyError, probe_client_ports
+from .._proxy.service_probe import list_unanswered_ports
+from .._records.node import find_settings
 from .._system.host_port import host_of, port_number
-from .._system.paths import CONFIG_DIR, read_raft_yaml
 from .._system.socket_priority import LIKE_A_CLIENT, LOCAL_SERVICE
-from .._system.trusted_path import TrustedPath
 from .._types.reach import CLIENT, EXECUTION, HANDOVER, P2P, RAFT, WATCH, FailedConnection, Reach
 from .installed import read_installed_settings
 from .port import Target, connect
-from .raft_reference import read_peers
+from .raft_peers import read_peers
 
 _CONNECT_TIMEOUT_S = 2.0  # long enough for one lost packet
 _PROXY_TIMEOUT_S = 5.0
@@ -35,13 +33,6 @@ class MemberPort(t.NamedTuple):
     address: str
     port: int
     purpose: str
-
-
-def read_p2p_port(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> int | None:
-    """Return the port at which this member dials the others, which is its own. None if that is not a TCP port."""
-    text = read_raft_yaml(unit, config_dir)
-    match = re.search(r"^p2p:\n(?: .*\n)*? +listen_address:.*/tcp/(\d{1,5})", text, re.MULTILINE)
-    return int(match[1]) if match else None
 
 
 def _address_of(raft_address: str) -> str:
@@ -67,7 +58,8 @@ def list_ports(
 
 def list_all_ports(unit: str) -> list[MemberPort]:
     """Return every port that this member needs of the others. This needs root."""
-    p2p_port, proxy, clients = read_p2p_port(unit), read_proxy(unit), read_client_peers(unit)
+    # A member dials the others at its own P2P port.
+    p2p_port, proxy, clients = find_settings(unit).p2p_port, read_proxy(unit), read_client_peers(unit)
     watch_port = proxy.watch_port if proxy else read_installed_settings(unit)["watch_port"]
     enodes = map(urlsplit, clients.enodes.values() if clients and clients.is_enabled else ())
     # geth ignores a public address for 30 s after each connection, so a test could keep that peer out.
@@ -93,10 +85,10 @@ def read_reach(unit: str, ports: t.Sequence[MemberPort], *, asks_leader: bool) -
         "silent_ports": [],
         "unanswered_ports": [],
     }
-    proxy = read_proxy(unit)
+    proxy = read_current_proxy(unit)
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         failed = pool.submit(_list_failed_connections, ports)
-        if proxy and proxy.uid is not None and not reach["is_drained"]:
+        if proxy and not reach["is_drained"]:
             silent = pool.submit(list_unanswered_ports, proxy, LOCAL_SERVICE)
             try:
                 if probe_client_ports(proxy, _PROXY_TIMEOUT_S) and asks_leader:

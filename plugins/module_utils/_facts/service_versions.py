@@ -6,19 +6,15 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from .._system.daemon import VERSION_STATUS
 from .._system.errors import printable
+from .._system.process import Runner
 from .._system.service_names import DAEMONS, service_unit
 from .._system.unit_properties import show_each
 
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
-
 
 def read_service_versions(unit: str, run: Runner) -> dict[str, str]:
-    """Return the version of each active service by its kind. Those of earlier releases report none: ``unknown``."""
+    """Return the version of each active service by its kind. One that reports none has ``unknown``."""
     states = show_each([service_unit(kind, unit) for kind in DAEMONS], ["ActiveState", "StatusText"], run=run)
     return {
         kind: printable(state.get("StatusText", "").partition(VERSION_STATUS)[2]) or "unknown"

@@ -14,16 +14,14 @@ import os
 import time
 import types
 import typing as t
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 
+from .._election.leader_events import read_leader_events
 from .._member import crash_loop, disks, seal
 from .._member.abandoned_block import is_head_rejected
-from .._member.client_changes import find_unapplied_change
-from .._member.client_peers import read_peers as read_client_peers
 from .._member.guard_state import STORED_HEIGHT, guard_directory, read_height
 from .._member.halt import read_halt
 from .._member.history import describe_unread, extend, history_path, read_history
-from .._member.leader_events import read_leader_events
 from .._member.maintenance import read_maintenance
 from .._member.mode import ABSENT, cluster_number, detect, list_member_units
 from .._member.node_memory import read_node_memory
@@ -31,30 +29,38 @@ from .._node import version
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.flags import execution_url
 from .._node.lag import MAX_LAG_BLOCKS
-from .._node.raft_probe import RaftProbeError, query_member
+from .._node.raft_probe import find_member, query_member
 from .._node.rpc import NodeClient, RpcError
-from .._system import lock, unfinished
+from .._proxy.client_changes import find_unapplied_change
+from .._proxy.client_peers import read_peers as read_client_peers
+from .._records import lock, unfinished
+from .._records.node import read_settings
+from .._records.rebuild import is_rebuilding
 from .._system.errors import HaError
 from .._system.files import read_link
-from .._system.host_port import host_of, join_address
+from .._system.host_port import host_of, join_address, port_number
 from .._system.paths import CONFIG_DIR, STATE_DIR, lock_path
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import listening_sockets, listening_sockets_of
-from .._system.systemd import STOPPED_STATES, active_state, read_main_pid, show
+from .._system.systemd import STOPPED_STATES, active_state, network_of, read_main_pid, show
 from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
 from .._types.status import ClientSoftware, DiskSpace, Status
-from . import discovery, node_error, protections, strays, unrecoverable
+from . import discovery, node_error, protections, strays, unit_command, unrecoverable
 from .client_path import read_client_path
 from .da import read_da_status
-from .discovery import start_arguments
+from .find_client import search_client
+from .flush_time import measure_flush_s
+from .next_start import check_next_start
 from .p2p_peers import read_p2p_peers
-from .raft_reference import query_peers, read_peers, wait_for_reference
+from .pace import Pace, block_time_s
+from .raft_link import probe_links
+from .raft_peers import SLOW_RESPONSE_S, query_peers, read_peers, wait_for_peer_index
 from .reach import list_all_ports, read_reach
 from .service_versions import read_service_versions
-from .standing import is_rebuilding
+from .unit_command import start_arguments
 from .wrapper import node_process
 
 # The chain advances between two requests. This many attempts suffice to get a head on which both responses agree.
@@ -84,7 +90,7 @@ class StatusQuery(t.NamedTuple):
     execution_rpc: str | None = None
     """If None, the URL in the command line of ``unit`` is used."""
     client_unit: str | None = None
-    """The execution client's unit, for ``health``. If None, the recorded one is used."""
+    """The execution client's unit, for ``health``. If None, it is found as in discovery."""
     raft_address: str | None = None
     heights: Sequence[int] = ()
     newest: int = 0
@@ -112,6 +118,8 @@ class StatusQuery(t.NamedTuple):
     only_the_node: bool = False
     timeout: float = 2.0
     """Timeout for each request to the node, in seconds."""
+    in_container: tuple[int, str] | None = None
+    """The process of a node whose RPC port is not published, and that port's address in its own network."""
 
 
 def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
@@ -122,11 +130,13 @@ def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
     pid = read_main_pid(f"{query.unit}.service", run=run)
     pid = (node_process(pid) or pid) if pid else 0
     published: list[str] = []
+    container_pid = 0
     if not pid and detect(CONFIG_DIR, str(query.unit), exists=False) == ABSENT:
         nodes = [node for node in strays.find(str(query.unit), run=run) if node["origin"]]
         pid = nodes[0]["pid"] if nodes else 0
         published = strays.published_addresses(nodes[0]) if nodes else []
         if nodes and strays.has_own_network(nodes[0]):
+            container_pid = pid
             pid = 0  # on the host, the numbers of its ports may belong to a full node
     loopback: list[str] = []
     external: list[str] = []
@@ -138,7 +148,7 @@ def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
             (loopback if listener.ip.is_loopback else external).append(join_address(str(listener.ip), listener.port))
     addresses, deadline = [*loopback, *external, *wildcard, *published], time.monotonic() + _FIND_TIMEOUT_S
 
-    def first(candidates: Sequence[str], matches: Callable[[str], bool]) -> str | None:
+    def first(candidates: Sequence[str], matches: Callable[[str], object]) -> str | None:
         return next((address for address in candidates if time.monotonic() < deadline and matches(address)), None)
 
     not_its_rpc: set[str] = set()
@@ -152,20 +162,34 @@ def find_addresses(query: StatusQuery, *, run: Runner = _run) -> StatusQuery:
                 not_its_rpc.add(address)
             return False
 
-    rpc_address, raft_address = first(addresses, is_rpc_address), first(external, _is_member)
+    rpc_address, raft_address = first(addresses, is_rpc_address), first(external, find_member)
+    if container_pid and not rpc_address:
+        with contextlib.suppress(HaError, OSError), network_of(container_pid):
+            inner = first([f"127.0.0.1:{each.port}" for each in listening_sockets_of(container_pid)], is_rpc_address)
+            if inner:
+                return query._replace(rpc_address="", raft_address=None, in_container=(container_pid, inner))
+    if rpc_address and not raft_address and read_peers(str(query.unit)):
+        # The node is alive, so it may be waiting for its disk. All members have the same Raft port.
+        ports = set(map(port_number, read_peers(str(query.unit)).values()))
+        raft_address = next((address for address in external if port_number(address) in ports), None)
     # A member opens its Raft port immediately, but its RPC port only once it knows a leader.
     rpc_address = rpc_address or next((each for each in addresses if each not in {*not_its_rpc, raft_address}), "")
     return query._replace(rpc_address=rpc_address, raft_address=raft_address)
 
 
-def _is_member(address: str) -> bool:
-    try:
-        return bool(query_member(address))
-    except RaftProbeError:
-        return False
+@contextlib.contextmanager
+def _enter_node_network(query: StatusQuery) -> Iterator[StatusQuery]:
+    """Yield the query with an RPC address that is valid until the block ends."""
+    with contextlib.ExitStack() as stack:
+        with contextlib.suppress(HaError, OSError):  # the container has exited
+            if query.in_container:
+                pid, address = query.in_container
+                stack.enter_context(network_of(pid))
+                query = query._replace(rpc_address=address)
+        yield query
 
 
-class _Reading:
+class _StatusBuilder:
     """A status that is being read. While ``connection_error`` is set, every part fails with it at once."""
 
     def __init__(self) -> None:
@@ -195,32 +219,34 @@ def collect(
     query: StatusQuery, *, run: Runner | None = None, sleep: Callable[[float], None] = time.sleep
 ) -> dict[str, t.Any]:
     """Return a ``Status``; never raises if the node is down or slow, or sends invalid replies."""
-    reading, runner, is_full = _Reading(), run or _run, not query.only_the_node
-    status, unit = reading.status, str(query.unit)
+    builder, runner, is_full = _StatusBuilder(), run or _run, not query.only_the_node
+    status, unit = builder.status, str(query.unit)
     if query.store_timeout is not None and is_full:
         try:
             status["logged_height"] = _read_logged_height(unit, status)
             _wait_for_height(query, status["logged_height"], runner)
         except _EXPECTED_ERRORS as exc:
-            reading.reasons["logged_height"] = _describe_error(exc)
+            builder.reasons["logged_height"] = _describe_error(exc)
     query = query if query.rpc_address else find_addresses(query, run=runner)
     raft_address = query.raft_address
     if is_full and (query.health or query.compare) and query.unit and query.rpc_address and raft_address:
-        reading.read(
-            "reference_index", lambda: wait_for_reference(raft_address, read_peers(unit), query.replication_timeout)
+        builder.read(
+            "reference_index",
+            lambda: wait_for_peer_index(raft_address, read_settings(unit).raft_peers, query.replication_timeout),
         )
     status["read_at"] = time.time()
     total = _NODE_TIMEOUT_S + _BLOCK_TIMEOUT_S * (len(query.heights) + query.newest)
-    heights = _read_node(reading, query, total, sleep)
-    is_silent, reading.connection_error = reading.connection_error is not None, None
+    with _enter_node_network(query) as direct:
+        heights = _read_node(builder, direct, total, sleep)
+    is_silent, builder.connection_error = builder.connection_error is not None, None
     if query.unit is not None and is_full:
-        _read_host(reading, query, runner, is_silent=is_silent)
+        _read_host(builder, query, runner, is_silent=is_silent)
     if is_full:
-        reading.read("execution", lambda: _read_execution(query, heights, total, runner))
+        builder.read("execution", lambda: _read_execution(query, heights, total, runner))
     client = status["execution"]
     if client and unit and not _has_recent_block(status):
         has_exited = status["unit_active"] is False
-        reading.read(
+        builder.read(
             "is_head_rejected",
             lambda: is_head_rejected(unit, client["height"], status["height"], runner, has_exited=has_exited),
         )
@@ -232,17 +258,20 @@ def collect(
         and client["height"] + MAX_LAG_BLOCKS < (status["height"] or math.inf)
     ):
         sleep(_REPLAY_CHECK_S)
-        reading.read(
+        builder.read(
             "is_replaying", lambda: (_read_execution(query, (), total, runner) or client)["height"] > client["height"]
         )
     if raft_address is not None:
-        reading.read("raft_index", lambda: query_member(raft_address).last_index)
+        raft_timeout = 1.0 if status["height"] is None else SLOW_RESPONSE_S
+        builder.read("raft_index", lambda: query_member(raft_address, timeout=raft_timeout).last_index)
     if query.health and is_full:
-        reading.read("clients", lambda: read_client_path(unit, _find_execution_url(query, runner), runner))
+        if client and status["mode"] == Mode.RAFT and not query.client_unit:
+            query = query._replace(client_unit=_find_client_unit(unit, status, runner))
+        builder.read("clients", lambda: read_client_path(unit, _find_execution_url(query, runner), runner))
         if client and status["mode"] == Mode.RAFT:
-            reading.read("client_software", lambda: _read_client_software(query, runner))
+            builder.read("client_software", lambda: _read_client_software(query, runner))
         if status["height"] is not None and status["mode"] != ABSENT:
-            reading.read(
+            builder.read(
                 "p2p_peers",
                 lambda: read_p2p_peers(unit, status["p2p_address"], _find_execution_url(query, runner), runner),
             )
@@ -250,56 +279,59 @@ def collect(
         is_member = status["mode"] == Mode.RAFT
         if is_member and raft_address:
             status["member_address"] = host_of(raft_address)
-            reading.read("listening_ports", lambda: sorted(listening_sockets()))
-        reading.read(
+            builder.read("listening_ports", lambda: sorted(listening_sockets()))
+        builder.read(
             "reach", lambda: read_reach(unit, list_all_ports(unit) if is_member else [], asks_leader=query.health)
         )
+        if is_member and status["unit_active"]:
+            _read_fitness(builder, query, runner)
     # Last, because a DA node that hangs would delay the values that are compared between members.
     if query.da and is_full and status["height"] is not None:
-        reading.read(
-            "da",
-            lambda: read_da_status(
-                str(query.rpc_address),
-                unit if status["mode"] == Mode.RAFT else None,
-                measures=query.health or query.details or query.compare > 0,
-            ),
-        )
+        with _enter_node_network(query) as direct:
+            builder.read(
+                "da",
+                lambda: read_da_status(
+                    str(direct.rpc_address),
+                    unit if status["mode"] == Mode.RAFT else None,
+                    measures=query.health or query.details or query.compare > 0,
+                ),
+            )
     return status
 
 
-def _read_node(reading: _Reading, query: StatusQuery, total: float, sleep: Callable[[float], None]) -> list[int]:
+def _read_node(builder: _StatusBuilder, query: StatusQuery, total: float, sleep: Callable[[float], None]) -> list[int]:
     """Read what the node's RPC port serves, and return the heights of the blocks that were requested."""
-    status = reading.status
+    status = builder.status
     if not query.rpc_address:
         no_port = f"{query.unit}.service listens nowhere: the node is down or has no role yet"
         no_leader = "the node is waiting for a leader, and opens its RPC port only then"
-        reading.connection_error = RpcError("refused", no_leader if query.raft_address else no_port)
+        builder.connection_error = RpcError("refused", no_leader if query.raft_address else no_port)
     node = NodeClient(query.rpc_address or "127.0.0.1:0", timeout=query.timeout, total=total)
-    reading.read_many(["height", "chain_id", "next_proposer", "head_hash"], lambda: _read_head(node, sleep))
-    if status["height"] is None and not reading.connection_error:
+    builder.read_many(["height", "chain_id", "next_proposer", "head_hash"], lambda: _read_head(node, sleep))
+    if status["height"] is None and not builder.connection_error:
         # If the node does not respond at all, every further request would run into the same timeout.
-        reading.connection_error = _connection_error(node)
-    reading.read("p2p_head", node.p2p_head)
-    reading.read_many(["peer_id", "p2p_address"], lambda: _read_peer(node))
-    reading.read("namespaces", node.namespaces)
+        builder.connection_error = _connection_error(node)
+    builder.read("p2p_head", node.p2p_head)
+    builder.read_many(["peer_id", "p2p_address"], lambda: _read_peer(node))
+    builder.read("namespaces", node.namespaces)
     if query.ask_raft:
-        reading.read_many(["raft", "leader", "node_id"], lambda: _read_role(node))
+        builder.read_many(["raft", "leader", "node_id"], lambda: _read_role(node))
     if query.health and not query.only_the_node:
-        reading.read("ready", lambda: node.ready()[0])
+        builder.read("ready", lambda: node.ready()[0])
     tip = status["height"] or 0
     heights = sorted({*query.heights, *range(max(1, tip - query.newest + 1), tip + 1 if query.newest else 0)})
     for height in reversed(heights):  # a block's hash is in the next block
         try:
-            if reading.connection_error:
-                raise reading.connection_error
+            if builder.connection_error:
+                raise builder.connection_error
             status["headers"][str(height)] = read_header(node, height, status)
         except _EXPECTED_ERRORS as exc:
-            reading.reasons[f"headers.{height}"] = _describe_error(exc)
+            builder.reasons[f"headers.{height}"] = _describe_error(exc)
             if isinstance(exc, RpcError) and exc.kind == "not_found":
                 status["missing_blocks"] = [*(status["missing_blocks"] or []), height]
     if query.compare and not query.only_the_node:
-        reading.read("pruned_height", node.pruned_height)  # after the blocks, because it may rise meanwhile
-        reading.read("history", lambda: _check_history(query, tip, reading.reasons))
+        builder.read("pruned_height", node.pruned_height)  # after the blocks, because it may rise meanwhile
+        builder.read("history", lambda: _check_history(query, tip, builder.reasons))
     return heights
 
 
@@ -312,45 +344,58 @@ def _read_logged_height(unit: str, status: dict[str, t.Any]) -> int:
     return height
 
 
-def _read_host(reading: _Reading, query: StatusQuery, run: Runner, *, is_silent: bool) -> None:
+def _read_host(builder: _StatusBuilder, query: StatusQuery, run: Runner, *, is_silent: bool) -> None:
     """Read the node's unit, and what else runs on its host."""
-    status, unit = reading.status, str(query.unit)
-    reading.read_many(["mode", "unit_active", "unit_since_s"], lambda: _read_unit(unit, run))
+    status, unit = builder.status, str(query.unit)
+    builder.read_many(["mode", "unit_active", "unit_since_s"], lambda: _read_unit(unit, run))
     if status["mode"] == Mode.RAFT:
-        reading.read_many(["crashes", "stored_height"], lambda: _read_member(unit, status, run))
-        reading.read("maintenance", lambda: read_maintenance(unit))
-        reading.read("halt", lambda: read_halt(unit))
+        builder.read_many(["crashes", "stored_height"], lambda: _read_member(unit, status, run))
+        builder.read("start_refusal", lambda: seal.find_start_refusal(STATE_DIR, unit))
+        builder.read("maintenance", lambda: read_maintenance(unit))
+        builder.read("halt", lambda: read_halt(unit))
         # Reading the whole log takes long, and tells nothing while blocks arrive.
         if query.health and not _has_recent_block(status):
-            reading.read("logged_height", lambda: _read_logged_height(unit, status))
+            builder.read("logged_height", lambda: _read_logged_height(unit, status))
         if query.protections:
-            reading.read("missing_protections", lambda: protections.find_missing(unit, run=run))
+            builder.read("missing_protections", lambda: protections.find_missing(unit, run=run))
         if query.health or query.details:
-            reading.read_many(["lock_holder", "stale_lock"], lambda: _read_lock(unit))
-            reading.read("unfinished_changes", lambda: unfinished.read_changes(unfinished.marker_path(unit)))
+            builder.read_many(["lock_holder", "stale_lock"], lambda: _read_lock(unit))
+            builder.read("unfinished_changes", lambda: unfinished.read_changes(unit))
         if query.health:
-            reading.read("memory", lambda: read_node_memory(unit)._asdict())
+            builder.read("memory", lambda: read_node_memory(unit)._asdict())
         if query.details:
-            reading.read("services", lambda: read_service_versions(unit, run))
-            reading.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
+            builder.read("services", lambda: read_service_versions(unit, run))
+            builder.read("leader_events", lambda: read_leader_events(unit, cluster_number(unit) or 1, run))
     if status["mode"] == Mode.FOLLOWER:
-        reading.read("halt", lambda: read_halt(unit))
-        reading.read("maintenance", lambda: read_maintenance(unit))
-        reading.read("is_rebuilding", lambda: is_rebuilding(unit))
+        builder.read("halt", lambda: read_halt(unit))
+        builder.read("maintenance", lambda: read_maintenance(unit))
+        builder.read("is_rebuilding", lambda: is_rebuilding(unit))
     if query.store_timeout is not None:
-        reading.read("voters", lambda: [peer.node_id for peer in query_peers(read_peers(unit))])
+        builder.read("voters", lambda: [peer.node_id for peer in query_peers(read_peers(unit))])
     # A node in a crash loop responds for a moment after each start.
     is_failing = is_silent or bool(status["crashes"])
     if status["mode"] != ABSENT and (is_failing or (query.health and not _has_recent_block(status))):
-        reading.read("last_error", lambda: _read_last_error(reading, unit, run, is_failing=is_failing))
-    reading.read("strays", lambda: strays.find(unit, run=run))
+        builder.read("last_error", lambda: _read_last_error(builder, unit, run, is_failing=is_failing))
+    builder.read("strays", lambda: strays.find(unit, run=run))
     if query.health:
-        reading.read("raw", lambda: discovery.read(unit, CONFIG_DIR, query.overrides))
-        reading.read("member_units", lambda: list_member_units(CONFIG_DIR))
-        reading.read("disk", lambda: _read_disk(unit, (status.get("raw") or {}).get("home")))
+        builder.read("raw", lambda: discovery.read(unit, CONFIG_DIR, query.overrides))
+        builder.read("member_units", lambda: list_member_units(CONFIG_DIR))
+        builder.read("disk", lambda: _read_disk(unit, (status.get("raw") or {}).get("home")))
     # Run the binary only if it has responded as a node.
     if query.details and status.get("raw") and (status["height"] is not None or query.raft_address):
-        reading.read("version", lambda: _read_version(status["raw"]))
+        builder.read("version", lambda: _read_version(status["raw"]))
+
+
+def _read_fitness(builder: _StatusBuilder, query: StatusQuery, run: Runner) -> None:
+    """Read what a running member needs for the next failover or reboot."""
+    status, unit = builder.status, str(query.unit)
+    if "reach" in status:
+        builder.read("links", lambda: probe_links(unit, status["reach"]))
+    # The cause of a failed start is in the node's log.
+    if status["height"] is not None and not status["crashes"]:
+        known = (status["chain_id"], status["next_proposer"], query.client_unit)
+        builder.read("next_start", lambda: check_next_start(unit, *known, host=discovery.Host(run)))
+    builder.read("flush_s", lambda: measure_flush_s(read_main_pid(f"{unit}.service", run=run)))
 
 
 def _read_lock(unit: str) -> dict[str, t.Any]:
@@ -358,13 +403,13 @@ def _read_lock(unit: str) -> dict[str, t.Any]:
     return {"lock_holder": holder, "stale_lock": holder["run"] if holder and not holder["is_active"] else None}
 
 
-def _read_last_error(reading: _Reading, unit: str, run: Runner, *, is_failing: bool) -> str | None:
+def _read_last_error(builder: _StatusBuilder, unit: str, run: Runner, *, is_failing: bool) -> str | None:
     """Errors from before the current start or stop count only in a crash loop: they may have been repaired since."""
-    status = reading.status
+    status = builder.status
     since_s = _CRASH_LOOP_LOG_S if status["crashes"] else (status["unit_since_s"] or 0) + _EXIT_LOG_S
     lines = node_error.read_error_lines(unit, min(since_s, _MAX_LOG_S), run=run)
     if is_failing and (reason := unrecoverable.reason_from_log(lines)):
-        reading.reasons["start"] = reason
+        builder.reasons["start"] = reason
     return node_error.quote_error(lines, node_error.read_secrets(unit))
 
 
@@ -390,8 +435,8 @@ def _wait_for_height(query: StatusQuery, height: int, run: Runner) -> None:
 
 
 def _has_recent_block(status: Mapping[str, t.Any]) -> bool:
-    newest = status["headers"].get(str(status["height"])) or {"time_ns": 0}
-    return bool(status["read_at"] - newest["time_ns"] / 1e9 < _MAX_BLOCK_AGE_S)
+    """A shortcut that saves reads and waits. With a wrong clock it is False, and the heights decide."""
+    return bool(abs(status["read_at"] - block_time_s(status)) < _MAX_BLOCK_AGE_S)
 
 
 def _read_member(unit: str, status: Mapping[str, t.Any], run: Runner) -> dict[str, t.Any]:
@@ -411,7 +456,7 @@ def wait_for_blocks(
 ) -> tuple[dict[str, t.Any], dict[str, t.Any]]:
     """Return the initial status, and the full status after ``grow_by`` more blocks or after the timeout.
 
-    The newest block must also be recent, which gives a lagging member time to catch up with the others.
+    A lagging member gets time to catch up: its newest block must be recent, or its blocks must arrive in real time.
     A health check always waits for a running node that does not respond. A full reading before that wait would be
     discarded, and it takes several timeouts if a host is dead.
     """
@@ -436,8 +481,10 @@ def wait_for_blocks(
         return current, current
     goal = (first["height"] or 0) + max(grow_by, 1)
 
+    pace = Pace(clock)
+
     def is_caught_up(status: dict[str, t.Any]) -> bool:
-        return (status["height"] or 0) >= goal and _has_recent_block(status)
+        return (status["height"] or 0) >= goal and (_has_recent_block(status) or pace.is_steady(status))
 
     wait_until(read_node, is_caught_up, timeout=deadline - clock.monotonic(), interval=_POLL_INTERVAL_S, clock=clock)
     query = found._replace(replication_timeout=min(timeout, _RECONNECT_TIMEOUT_S))
@@ -543,7 +590,7 @@ def _read_version(raw: Mapping[str, t.Any]) -> str | None:
     # If the node runs as another account, that account may have replaced the binary, so the unit's account must not run
     # it.
     may_run = process["uid"] == account["uid"]
-    stamped = version.read(raw["binary"], account["user"], discovery.rights_of(account)) if may_run else None
+    stamped = version.read(raw["binary"], account["user"], unit_command.rights_of(account)) if may_run else None
     return stamped or f"sha256:{checksum[:8]}"
 
 
@@ -554,15 +601,22 @@ def _find_execution_url(query: StatusQuery, run: Runner) -> str | None:
     return query.execution_rpc
 
 
+def _find_client_unit(unit: str, status: Mapping[str, t.Any], run: Runner) -> str | None:
+    search = search_client(unit, status["raw"]["arguments"], discovery.Host(run)) if status.get("raw") else None
+    return search["found"]["unit"] if search and search["found"] else None
+
+
 def _read_client_software(query: StatusQuery, run: Runner) -> ClientSoftware:
     peers = read_client_peers(str(query.unit))
-    unit = query.client_unit or (peers.client_unit if peers else None)
+    unit = query.client_unit
     # Changed peers have a finding of their own.
     is_checked = unit and not (peers and peers.needs_restart(run))
     software: ClientSoftware = {
         "unit": unit,
         "restart_reason": find_unapplied_change(unit, run) if unit and is_checked else None,
         "version": None,
+        "binary_sha256": None,
+        "rules": None,
     }
     with contextlib.suppress(ExecutionError):  # the web3 API may be off
         software["version"] = ExecutionClient(str(_find_execution_url(query, run))).version()

@@ -14,31 +14,28 @@ import os
 import re
 import stat
 import typing as t
+from collections.abc import Mapping, Sequence
 
-from .._member.mode import link_path
+from .._member import mode
 from .._node import flags
+from .._records.node import find_settings
 from .._system import procfs
 from .._system.as_account import NOBODY, Account, read_inside
 from .._system.errors import HaError, printable
-from .._system.files import FileError, read_bytes, read_link
+from .._system.files import FileError, read_link
 from .._system.json_text import parse_json
 from .._system.paths import CONFIG_DIR, SANDBOX_BINARY
+from .._system.process import Runner
 from .._system.procfs import PROC
 from .._system.service_account import with_groups
 from .._system.systemd import show
 from .._system.trust import user_name
 from .._system.trusted_path import TrustedPath, join
 from .._types.strays import Origin, Stray
-from .origin import as_facts, read, read_cgroup
+from .origin import Cgroup, as_facts, read, read_cgroup
 
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from .._system.process import Runner
-    from .origin import Cgroup
-
+# Another process's evnode.yaml stays on its host. If this finds nothing, that process counts as a producer.
 _AGGREGATOR = re.compile(r"^\s*aggregator:\s*[\"']?(true|false)\b", re.MULTILINE)
-_SIGNS_BY_KMS = re.compile(r"^\s*signer_type:\s*[\"']?kms\b", re.MULTILINE)
 _MAX_STRAYS = 20
 # Limits the queries to a container engine, each of which may take ten seconds.
 _MAX_ORIGINS = 3
@@ -68,15 +65,15 @@ def find(
     the account that reads the signer, by default the unit's.
     """
     if signer_is_file is None:
-        signer_is_file = not _SIGNS_BY_KMS.search(_read_text(join(link_path(CONFIG_DIR, unit), "evnode.yaml")))
+        signer_is_file = not find_settings(unit, mode=mode.detect(CONFIG_DIR, unit, exists=True)).signs_by_kms
     own_unit = _read_unit(unit if unit.endswith(".service") else f"{unit}.service", run)
     reader = reader or own_unit.account
     candidates = []
-    for pid in _list_pids(proc):
-        argv = _read_argv(join(proc, str(pid), "cmdline"))
+    for pid in procfs.list_pids(proc):
+        argv = procfs.read_argv(pid, proc)
         if pid == own_unit.main_pid or not _is_node(argv, f"{proc}/{pid}/exe", own_unit.program):
             continue
-        cgroup = read_cgroup(join(proc, str(pid), "cgroup"))
+        cgroup = read_cgroup(pid, proc)
         if cgroup.container_id or cgroup.user_id is not None or cgroup.name not in own_unit.names:
             owner = Account(*(procfs.credentials(pid, proc) or NOBODY))
             can_read = owner.uid in (0, reader.uid) or reader.gid in (owner.gid, *owner.groups)
@@ -124,23 +121,6 @@ def _read_unit(service: str, run: Runner) -> _Unit:
         program=_inode(path[1]) if path else None,
         account=with_groups(properties.get("User"), properties.get("Group"), properties, may_be_missing=True),
     )
-
-
-def _list_pids(proc: TrustedPath) -> Iterator[int]:
-    return (int(name) for name in sorted(os.listdir(proc)) if name.isdigit())
-
-
-def _read_argv(path: TrustedPath) -> list[str]:
-    text = _read_text(path)
-    return text.rstrip("\0").split("\0") if text else []
-
-
-def _read_text(path: TrustedPath) -> str:
-    try:
-        return (read_bytes(path) or b"").decode("utf-8", "replace")
-    except FileError:
-        # Also if the process has exited.
-        return ""
 
 
 def _is_node(argv: Sequence[str], exe: str, binary: tuple[int, int] | None) -> bool:

@@ -22,15 +22,25 @@ from .._node import flags
 from .._system import trust
 from .._system.as_account import Account, with_rights_for
 from .._system.errors import HaError, printable
-from .._system.files import open_regular, read_bytes, read_link
-from .._system.procfs import PROC, children_of, credentials, executable, walk_process_tree
-from .._system.trusted_path import TrustedPath, join
+from .._system.files import open_regular, read_link
+from .._system.procfs import (
+    EXACT,
+    PROC,
+    children_of,
+    credentials,
+    executable,
+    read_argv,
+    read_entry,
+    read_environment,
+    walk_process_tree,
+)
+from .._system.trusted_path import TrustedPath
 from .._system.unit_file import VARIABLE_NAME
 from .origin import ENGINE_CLIENTS, read_cgroup
 
 _SEARCH_PATH = ("/usr/local/sbin", "/usr/local/bin", "/usr/sbin", "/usr/bin")
 _MAX_SCRIPT_BYTES = 64 << 10
-_MAX_PROC_FILE_BYTES = 2 << 20
+_MAX_COMMAND_LINE_BYTES = 2 << 20
 _ASSIGNMENT = re.compile(
     r"""^[ \t]*(?:export[ \t]+|readonly[ \t]+)?([A-Za-z_]\w*)=(?:"([^"\n]*)"|'([^'\n]*)'|([^\s;&|]*))""", re.MULTILINE
 )
@@ -109,8 +119,7 @@ def read(
     ``written``: the words of that command which root wrote. ``environment``: the variables that the unit sets;
     ``environment_by_root`` has another value for each that the account can set.
     """
-    base = join(proc, str(pid))
-    arguments = _read_proc_file(join(base, "cmdline")).rstrip("\0").split("\0")[1:]
+    arguments = read_argv(pid, proc, errors=EXACT, max_bytes=_MAX_COMMAND_LINE_BYTES)[1:]
     running, owner = executable(pid, proc).reported_path, credentials(pid, proc)
     words_by_root = _words_by_root(written, environment_by_root, account)
     # The script of a unit without User= may switch to another account.
@@ -121,7 +130,7 @@ def read(
         binary=_configured_binary(candidates, running, account),
         arguments=arguments,
         arguments_by_root=arguments if is_root else _arguments_by_root(arguments, words_by_root),
-        working_directory=read_link(f"{base}/cwd") or "/",
+        working_directory=read_link(f"{proc}/{pid}/cwd") or "/",
         directory_by_root=is_root,
         variables={name: value for name, value in node_variables(pid, proc).items() if environment.get(name) != value},
         problem=_direct_start_problem(pid, main_pid, proc),
@@ -130,24 +139,18 @@ def read(
 
 def node_variables(pid: int, proc: TrustedPath = PROC) -> dict[str, str]:
     """Return the environment variables of a process that may affect a node."""
-    pairs = (
-        item.partition("=")[::2] for item in _read_proc_file(join(proc, str(pid), "environ")).split("\0") if "=" in item
-    )
+    try:
+        pairs = read_environment(pid, proc, errors=EXACT)
+    except HaError:
+        return {}  # the process has exited
     return {
         name: value for name, value in pairs if VARIABLE_NAME.match(name) and not _IGNORED_VARIABLES.fullmatch(name)
     }
 
 
-def _read_proc_file(path: TrustedPath) -> str:
-    try:
-        return (read_bytes(path, max_bytes=_MAX_PROC_FILE_BYTES) or b"").decode("utf-8", "surrogateescape")
-    except HaError:
-        return ""  # the process has exited
-
-
 def _starts_node(pid: int, proc: TrustedPath) -> bool:
-    arguments = _read_proc_file(join(proc, str(pid), "cmdline")).rstrip("\0").split("\0")
-    if os.path.basename(arguments[0]) in ENGINE_CLIENTS or read_cgroup(join(proc, str(pid), "cgroup")).container_id:
+    arguments = read_argv(pid, proc, max_bytes=_MAX_COMMAND_LINE_BYTES) or [""]
+    if os.path.basename(arguments[0]) in ENGINE_CLIENTS or read_cgroup(pid, proc).container_id:
         return False
     try:
         return flags.parse(arguments[1:]).subcommand in flags.SUBCOMMANDS
@@ -231,9 +234,7 @@ def _direct_start_problem(pid: int, main_pid: int, proc: TrustedPath) -> tuple[s
     other_processes = [
         other for other in walk_process_tree(main_pid, children) if pid not in walk_process_tree(other, children)
     ]
-    names = ", ".join(
-        sorted({printable(_read_proc_file(join(proc, str(other), "comm")), 40) for other in other_processes})
-    )
+    names = ", ".join(sorted({printable(read_entry(other, "comm", proc), 40) for other in other_processes}))
     if any((read_link(f"{proc}/{pid}/fd/{stream}") or "").startswith("pipe:") for stream in (1, 2)):
         return (
             f"writes its log into a pipe{f' to {names}' if names else ''}, which breaks during shutdown before the "

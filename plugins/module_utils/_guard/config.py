@@ -16,7 +16,10 @@ from .._types.mode import Mode
 
 
 class GuardConfig(t.NamedTuple):
-    """The JSON argument in the guard's unit. Installed units contain these field names."""
+    """The JSON argument in the guard's unit.
+
+    A new field needs a default: an upgrade replaces the program before the unit, and the guard may restart in between.
+    """
 
     node_id: str
     raft_log: TrustedPath
@@ -30,7 +33,7 @@ class GuardConfig(t.NamedTuple):
     service: str = ""
     """The name of the node's systemd unit."""
     store: str = ""
-    """The directory with the node's databases. Empty in the units of earlier releases, like the fields below."""
+    """The directory with the node's databases."""
     mode_link: TrustedPath = TrustedPath("")
     watch_port: int = 0
 

@@ -15,10 +15,21 @@ import os
 import threading
 import typing as t
 
-from .._member import successor
+from .._election import successor
+from .._member.guard_state import PROGRESS
 from .._system.daemon import Watchdog, start_logging
+from .._system.trusted_path import from_unit, join
 from .._system.wait import SYSTEM_CLOCK
-from . import deposed_leader, early_start, follower_role, hung_shutdown, node_queries, raft_log_check, silent_raft
+from . import (
+    deposed_leader,
+    early_start,
+    follower_role,
+    hung_shutdown,
+    node_queries,
+    progress_record,
+    raft_log_check,
+    silent_raft,
+)
 from .config import GuardConfig
 from .kill_check import KillCheck
 from .leader_check import LeaderCheck
@@ -67,7 +78,7 @@ def main(arguments: t.Sequence[str]) -> int:
 
     watchdog.run_once("leader check", leader_check.poll)
     # These wait for the network or the disk, which must not delay the leader check.
-    for loop in (
+    loops: list[tuple[str, t.Callable[[], None], float]] = [
         ("early start", lambda: early_start.poll(config), early_start.POLL_INTERVAL_S),
         ("Raft log check", log_check.poll, raft_log_check.POLL_INTERVAL_S),
         ("role check", once_in_use(role.poll), follower_role.POLL_INTERVAL_S),
@@ -76,7 +87,12 @@ def main(arguments: t.Sequence[str]) -> int:
         ("Raft port check", raft_monitor.poll, silent_raft.POLL_INTERVAL_S),
         ("former leader check", deposed.poll, deposed_leader.POLL_INTERVAL_S),
         ("store flush", once_in_use(flush.poll), flush.interval_s),
-    ):
+    ]
+    if state_directory := os.environ.get("STATE_DIRECTORY"):  # set by systemd for StateDirectory=
+        path = join(from_unit(state_directory), PROGRESS)
+        record = progress_record.ProgressRecord(config, path, lambda: log.highest_block, process.find)
+        loops.append(("Raft progress record", record.poll, progress_record.POLL_INTERVAL_S))
+    for loop in loops:
         threading.Thread(target=poll_forever, args=loop, daemon=True).start()
     watchdog.start()
     while True:

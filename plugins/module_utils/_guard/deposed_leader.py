@@ -12,15 +12,14 @@ from __future__ import annotations
 
 import logging
 import typing as t
+from collections.abc import Callable
 
-from .._facts.raft_reference import query_members
+from .._facts.raft_peers import query_members
 from .._node.raft_probe import RaftProbeError, has_no_leader, query_member
 from .._node.rpc import NodeClient, RpcError
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
     from .config import GuardConfig
     from .node_process import NodeProcess
 

@@ -20,39 +20,29 @@ from .._member.guard_state import START_ALLOWED, START_REQUESTED
 from .._node.raft_probe import has_leader, has_no_leader, query_member
 from .._node.raft_store import read_tail
 from .._system.errors import HaError
-from .._system.files import read_bytes, write_atomic
-from .._system.trusted_path import TrustedPath, join
+from .._system.files import write_atomic
+from .._system.trusted_path import join
 
 if t.TYPE_CHECKING:
     from .config import GuardConfig
 
 POLL_INTERVAL_S = 0.5
 _PROBE_TIMEOUT_S = 3.0  # enough for an RTT of more than a second
-# Units that were written by 0b49b61 exchange these two lines in one file.
-_LEGACY_FILE, _LEGACY_REQUEST, _LEGACY_RESPONSE = "start", b"may it start", b"another member leads\n"
 
 logger = logging.getLogger(__name__)
 
 
 def poll(config: GuardConfig) -> None:
     """Allow the start if the unit requests it and another member leads. Call this every ``POLL_INTERVAL_S`` seconds."""
+    allowed = join(config.directory, START_ALLOWED)
+    if not os.path.exists(join(config.directory, START_REQUESTED)) or os.path.exists(allowed):
+        return
     with contextlib.suppress(HaError):
-        response = _find_pending_response(config.directory)
-        if not response:
-            return
         term = read_tail(config.raft_log).term
         leader = next((address for address in config.others if _is_leader(address, term)), None)
         if leader:
-            write_atomic(*response, mode=0o644)
+            write_atomic(allowed, b"", mode=0o644)
             logger.info("%s is the leader, so the local node starts without further delay.", leader)
-
-
-def _find_pending_response(directory: TrustedPath) -> tuple[TrustedPath, bytes] | None:
-    """Return path and content of the file that the unit is waiting for, if it is waiting."""
-    allowed, legacy = join(directory, START_ALLOWED), join(directory, _LEGACY_FILE)
-    if os.path.exists(join(directory, START_REQUESTED)) and not os.path.exists(allowed):
-        return allowed, b""
-    return (legacy, _LEGACY_RESPONSE) if (read_bytes(legacy) or b"").strip() == _LEGACY_REQUEST else None
 
 
 def _is_leader(address: str, term: int) -> bool:

@@ -9,16 +9,13 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
-import typing as t
+from collections.abc import Callable
 
 from .._member.guard_state import CANNOT_KILL
 from .._system.errors import HaError
 from .._system.files import write_atomic
 from .._system.procfs import listening_sockets
 from .._system.trusted_path import TrustedPath, join
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
 
 _MAX_FAILURES = 2  # a single failure may be a node that has just exited
 

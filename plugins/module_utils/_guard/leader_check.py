@@ -17,8 +17,8 @@ import logging
 import math
 import typing as t
 
+from .._election.leader_events import ELECTION
 from .._member.guard_state import CLEARED_TERM, EARLY_TERM, HAS_LED, PRODUCING_TERM, UNGUARDED_HEIGHT, publish_height
-from .._member.leader_events import ELECTION
 from .._node.rpc import NodeClient
 from .._system.errors import HaError
 from .._system.files import read_bytes, write_atomic
@@ -29,7 +29,7 @@ from .peers import Peers
 from .rule import Leadership, Step, next_step
 
 if t.TYPE_CHECKING:
-    from .._member.successor import Successors
+    from .._election.successor import Successors
     from .config import GuardConfig
     from .follower_role import FollowerRole
     from .log_reader import LogReader

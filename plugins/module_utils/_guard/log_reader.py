@@ -65,6 +65,11 @@ class LogReader:
         return self._summary.find_required_height(self._snapshot)
 
     @property
+    def highest_block(self) -> int:
+        """The highest block in the readable files."""
+        return max(self.tail.height, self.required_height, self._snapshot.height)
+
+    @property
     def is_unused(self) -> bool:
         """Whether Raft has only the membership that the seal wrote, so that the node may still run without Raft."""
         return self.tail.last_index == 1 and not self.tail.height and not self._snapshot.height
@@ -96,7 +101,7 @@ class LogReader:
                     "has all blocks: %s",
                     error,
                 )
-        elif (height := max(self.tail.height, self.required_height, self._snapshot.height)) != self._published:
+        elif (height := self.highest_block) != self._published:
             publish_height(self._config.directory, LOGGED_HEIGHT, height)
             self._published = height
         return True

@@ -16,11 +16,8 @@ import signal
 
 from .._facts import wrapper
 from .._facts.origin import read_cgroup
-from .._system.procfs import LISTEN, PROC, find_socket_holders, stat_fields, tcp_sockets
-from .._system.trusted_path import join
+from .._system.procfs import LISTEN, find_socket_holders, list_pids, read_stat, tcp_sockets
 
-_PARENT, _STARTED = 1, 19
-"""Fields of a process's ``stat`` after its name: the parent's PID, and the start time in ticks since boot."""
 _ZOMBIE = "Z"
 
 
@@ -29,7 +26,7 @@ class NodeProcess:
 
     def __init__(self, port: int, service: str) -> None:
         self._port, self._service = port, service
-        self._found: tuple[int, str | None] = (0, None)  # a PID and its start time, because PIDs are reused
+        self._found: tuple[int, int | None] = (0, None)  # a PID and its start time, because PIDs are reused
 
     def kill(self, pid: int = 0) -> bool:
         """Kill the node so that systemd restarts it; return False if it was not found or could not be killed.
@@ -54,7 +51,7 @@ class NodeProcess:
     def find_known(self) -> int:
         """Return the last result of ``find`` if that process still runs, otherwise 0. This takes no search."""
         pid, started = self._found
-        return pid if started and _read_start_time(pid) == started else 0
+        return pid if started is not None and _read_start_time(pid) == started else 0
 
     def _search(self) -> int:
         sockets = [sock for sock in tcp_sockets() if sock.state == LISTEN and sock.port == self._port]
@@ -67,23 +64,23 @@ class NodeProcess:
         return pid_in_unit if pid_in_unit and _hides_open_files(pid_in_unit) else 0
 
 
-def _read_start_time(pid: int) -> str | None:
-    fields = stat_fields(f"/proc/{pid}/stat")
-    return fields[_STARTED] if fields and fields[0] != _ZOMBIE else None
+def _read_start_time(pid: int) -> int | None:
+    stat = read_stat(pid)
+    return stat.started if stat and stat.state != _ZOMBIE else None
 
 
 def _find_in_unit(service: str) -> int | None:
     """Return the unit's main process, or the node below it if the main process is a wrapper."""
     processes = {}
-    for name in filter(str.isdigit, os.listdir("/proc")):
-        cgroup = read_cgroup(join(PROC, name, "cgroup"))
+    for pid in list_pids():
+        cgroup = read_cgroup(pid)
         if cgroup.name == service and not cgroup.container_id and cgroup.user_id is None:
-            fields = stat_fields(f"/proc/{name}/stat")
-            if fields:
-                processes[int(name)] = fields
+            stat = read_stat(pid)
+            if stat:
+                processes[pid] = stat
     # The main process is older than those of ExecStartPost=, ExecReload= and ExecStop=. Asking systemd for MainPID
     # could take longer than the guard has before the node's first block.
-    roots = [(int(fields[_STARTED]), pid) for pid, fields in processes.items() if int(fields[_PARENT]) not in processes]
+    roots = [(stat.started, pid) for pid, stat in processes.items() if stat.parent not in processes]
     if not roots:
         return None
     _started, main_pid = min(roots)

@@ -11,6 +11,7 @@ It looks healthy, but no longer votes.
 from __future__ import annotations
 
 import typing as t
+from collections.abc import Callable
 
 from .._node.raft_probe import query_member
 from .._system.errors import HaError
@@ -18,8 +19,6 @@ from .._system.wait import SYSTEM_CLOCK, Clock
 from .hung_shutdown import SHUTDOWN_TIMEOUT_S, kill_hung_node
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
     from .config import GuardConfig
     from .node_process import NodeProcess
 

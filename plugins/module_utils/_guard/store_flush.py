@@ -14,6 +14,7 @@ import contextlib
 import logging
 import math
 import typing as t
+from collections.abc import Callable
 
 from .._member.guard_state import STORED_HEIGHT, publish_height
 from .._node.databases import Flusher
@@ -22,8 +23,6 @@ from .._system.errors import HaError, printable
 from .._system.wait import SYSTEM_CLOCK, Clock
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
     from .config import GuardConfig
 
 _MAX_POLL_INTERVAL_S, _MIN_POLLS_PER_BLOCK = 0.05, 5

@@ -37,6 +37,8 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
         return {}  # the coordinator checks that block production continues
     deadline = boot_clock() + settings.health
     last_response, first_height = "no response yet", None
+    # A lazy chain produces its next block when it gets a transaction, so its clients cannot wait for that block.
+    opens_early = outcome == "committed" and settings.lazy and settings.leads
     while True:
         try:
             height = int(machine.client.state()["height"])
@@ -50,11 +52,15 @@ def watch(machine: Machine, outcome: str, n: int, digest: str) -> dict[str, t.An
                 if outcome == "committed":
                     return {**fields, **_check_next_block(machine, n, digest, height, raft or {})}
                 return {**fields, **_longest_gap(machine, height)}
+            if opens_early and (not joined or (raft or {}).get("is_leader")):
+                machine.intake.await_step_down(is_aborted=False)
+                machine.intake.reopen()
+                opens_early = False
         except RpcError as exc:
             last_response = exc.message
         if joined and settings.leads:
             with contextlib.suppress(HaError):  # systemd restarts the node in any case
-                machine.keep_leading()
+                machine.first_leader.keep_leading()
         if boot_clock() >= deadline:
             facts = machine.unit.facts()
             log = systemd.unit_log(settings.service, lines=15, run=machine.run)

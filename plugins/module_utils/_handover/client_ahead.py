@@ -12,6 +12,7 @@ from __future__ import annotations
 import contextlib
 import json
 import typing as t
+from collections.abc import Callable
 
 from .._member.member import Client
 from .._member.unwind import Unwind
@@ -21,8 +22,6 @@ from .._system.errors import HaError
 from .._system.trusted_path import join
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
     from .._system.process import Runner
     from .._types.status import AbandonedBlock
     from .settings import Settings

@@ -9,15 +9,10 @@ from __future__ import annotations
 import contextlib
 import socket
 import time
-import typing as t
+from collections.abc import Iterator, Mapping, Sequence
 
-from .._node.raft_probe import query_member, trigger_election
+from .._node.raft_probe import RaftMember, query_member, trigger_election
 from .._system.errors import HaError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Mapping, Sequence
-
-    from .._node.raft_probe import RaftMember
 
 QUORUM_TIMEOUT_S = 30.0
 """How long to wait for a quorum, since a busy host starts its node slowly. Raft's own timeouts then take over."""

@@ -2,43 +2,42 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Perform a handover's actions on this host: stop the node, leave a cluster, hold block N, commit, start."""
+"""Perform a handover's actions on this host: leave a cluster, hold block N, commit, start."""
 
 from __future__ import annotations
 
-import concurrent.futures
 import contextlib
 import os
 import sys
 import threading
 import time
 import typing as t
+from collections.abc import Callable
 
 from .._member import fence
 from .._member.abandoned_block import is_head_rejected
-from .._member.drain import close_client_ports, wait_for_step_down
-from .._member.drain_mark import NOTICE_S, set_drained
 from .._member.incomplete_copy import list_directories
 from .._member.mode import missing_files
 from .._member.seal import newest_block, sealed_state
-from .._node.block_log import last_produced_height
+from .._member.store import list_unlinked
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
 from .._system import files, systemd
-from .._system.errors import HaError
-from .._system.nftables import open_intake
+from .._system.errors import HaError, printable
+from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.trusted_path import parent
 from .._system.wait import boot_clock, wait_until
 from . import election, record
 from .client_ahead import ClientAhead
+from .first_leader import FirstLeader
+from .freeze import Freezer
+from .intake import Intake
 from .node import NodeUnit, end_holders, free_the_ports
-from .protocol import CLUSTER, SINGLE, Committed, Failed, Frozen, IntakeClosed, Paused, Reached, Returned, Started
+from .protocol import CLUSTER, SINGLE, Committed, Failed, Paused, Reached, Returned, Started
 from .refetch import RefetchTimer
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
     from .._system.process import Runner
     from .settings import Settings
 
@@ -68,18 +67,15 @@ class Machine:
         self.client = client or NodeClient(settings.rpc_address, timeout=1.0)
         self.unit = NodeUnit(settings, run)
         self.marks = self.unit.marks
-        self._stopping: concurrent.futures.Future[str] | None = None
+        self.freezer = Freezer(settings, self.unit, self.client, self.start_node)
+        self.intake = Intake(settings, self.unit, self.client, self.freezer, self.head, journal)
+        self.first_leader = FirstLeader(settings, self.unit, journal)
         self._target = 0
         """The block that the coordinator last asked this host to store."""
         self._logged_height = 0
         """The newest block in this member's Raft log. Read only if the leader may be an absent member."""
         self._held_hash = ""
         """The hash of block N, once this host holds it."""
-        self._logs_blocks = True
-        """Whether the single sequencer logs the blocks that it produces."""
-        self._leader_pid = 0
-        """The PID of the first leader's node, once it is running."""
-        self._restarts_left = 3
         self.client_ahead = ClientAhead(settings, journal, run)
         self._abandoned_head: str | None = None
         """On a participant in a rollback, the hash of a head that its execution client had above block N."""
@@ -135,177 +131,10 @@ class Machine:
         if settings.to == CLUSTER:
             seal = sealed_state(settings.state_dir, settings.unit, settings.raft_dir)
             problems += [] if seal.ok else [seal.reason]
+        elif settings.member == settings.coordinator:
+            problems += [problem] if (problem := find_store_problem(settings.store_paths)) else []
         if problems:
             raise HostError(f"{settings.member} cannot take part: {'; '.join(problems)}")
-
-    # -- before the stop
-
-    def close_intake(self, token: threading.Event) -> IntakeClosed | Failed:
-        """Close the client ports. The coordinator also waits until the accepted transactions are in blocks."""
-        settings = self.settings
-        if settings.holds_filter_polls and not settings.intake_ports:
-            set_drained(settings.unit, is_on=True)
-            token.wait(NOTICE_S if settings.leads else 0)
-            return IntakeClosed()
-        try:
-            if settings.intake_ports:
-                close_client_ports(
-                    settings.unit,
-                    settings.intake_ports,
-                    settings.execution_rpc,
-                    self.run,
-                    participants=settings.members.values(),
-                )
-                self.marks.setdefault("intake_closed", boot_clock())
-        except HaError as exc:
-            if settings.intake_required:
-                return Failed(f"the client ports (evnode_intake_ports) could not be closed: {exc.message}")
-            self.journal("intake_open", {"reason": exc.message})
-            return IntakeClosed()
-        if not settings.leads:
-            return IntakeClosed()
-        scrape_time = boot_clock() + settings.scrape_interval
-        deadline = scrape_time + min(settings.limits.freeze, 5 * settings.block_wait + 1)
-        scraped_height: int | None = None
-        while boot_clock() < deadline and not token.is_set():
-            height = self.head()
-            if scraped_height is None and boot_clock() >= scrape_time:
-                scraped_height = height
-            # A block may have been in progress at the last scrape, so only the one after it has the scraped
-            # transactions.
-            if scraped_height is not None and height is not None and height >= scraped_height + 2:
-                return IntakeClosed()
-            time.sleep(POLL_INTERVAL_S * 2)
-        # A cluster that produces no blocks accepts no transactions either, and an idle lazy chain had none to include.
-        if (settings.to == SINGLE or settings.lazy) and not token.is_set():
-            return IntakeClosed()
-        return Failed(f"no new blocks after the client ports were closed; last height {scraped_height}")
-
-    # -- the single sequencer's last block
-
-    def freeze(self, token: threading.Event) -> Frozen | Failed:
-        """Raise the fence and stop the node right after a block. Return its last block, from its log or its store."""
-        try:
-            return self._freeze(token)
-        except HaError as exc:
-            return Failed(exc.message)
-
-    def _freeze(self, token: threading.Event) -> Frozen | Failed:
-        timeout = self.settings.limits.freeze
-        self.unit.remember_start()
-        logs_blocks = last_produced_height(self.unit.log(lines=400)) > 0
-        seen_hashes: dict[int, str] = {}
-        block = self._await_block(seen_hashes, timeout, token)
-        if token.is_set():
-            return Failed("aborted before the sequencer was stopped")
-        if not block:
-            return Failed(f"no new block within {timeout:g} s; last seen height {max(seen_hashes, default=0)}")
-        self.marks["block"] = boot_clock()
-        self._logs_blocks = logs_blocks or last_produced_height(self.unit.log()) > 0
-        missing = missing_files(self.settings.config_dir, self.settings.unit, "follower")
-        if missing and not self._logs_blocks:
-            return Failed(
-                f"the last block cannot be read because {', '.join(missing)} is missing; run the config stage"
-            )
-        self._raise_fence()
-        # The joiners can stop while this host is still verifying its stop: ``commit`` waits for ``_stopping``.
-        self._stopping = concurrent.futures.ThreadPoolExecutor(1, "stop").submit(self.unit.stop_proven)
-        while not self._stopping.done() and self._p2p_head(seen_hashes):
-            time.sleep(POLL_INTERVAL_S / 2)
-        return self._last_block(seen_hashes)
-
-    def _last_block(self, seen_hashes: dict[int, str]) -> Frozen | Failed:
-        """Return the node's last block, from its log or else from its store.
-
-        The log is complete once it has the final line of a clean shutdown.
-        """
-        stopping = t.cast("concurrent.futures.Future[str]", self._stopping)
-        lines: list[str] = []
-        while self._logs_blocks and not lines and not stopping.done():
-            lines = self.unit.await_halted(0.1)
-        if self._logs_blocks:
-            lines = lines or self.unit.await_halted()
-        self.marks["halted"] = boot_clock()
-        newest = max(seen_hashes, default=0)
-        n = last_produced_height(lines)
-        if n and n >= newest:
-            return Frozen(n, seen_hashes.get(n, ""))
-        if problem := self._verify_stop():
-            return Failed(problem)
-        n, digest = self._stored_block()
-        if n < newest:
-            return Failed(
-                f"the block store of {self.settings.service} ends at block {n}, but its RPC had reported block {newest}"
-            )
-        return Frozen(n, digest)
-
-    def _stored_block(self) -> tuple[int, str]:
-        """Return the height and hash of the newest block in the stopped node's store.
-
-        The node may log elsewhere or not log blocks at all, and an RPC response from before the stop may be outdated.
-        So the node is started once more, as a plain full node, which produces no blocks. No other host can produce one
-        at this point either.
-        """
-        settings = self.settings
-        files.switch_link(settings.current, "follower")
-        files.remove_files([settings.fence])
-        self.start_node()
-        deadline = boot_clock() + settings.limits.agree
-        last_response = "no answer yet"
-        while boot_clock() < deadline:
-            try:
-                height, head = int(self.client.state()["height"]), self.client.p2p_head()
-                if height and height == head["height"] and head["hash"]:
-                    break
-                last_response = f"height {height}, header {head['height']}"
-            except RpcError as exc:
-                last_response = exc.message
-            time.sleep(POLL_INTERVAL_S)
-        else:
-            raise HostError(f"{settings.service} did not report the last block in its block store: {last_response}")
-        self._raise_fence()
-        if problem := self.unit.stop_proven():
-            raise HostError(problem)
-        files.switch_link(settings.current, settings.before)
-        return height, str(head["hash"])
-
-    def _await_block(self, seen_hashes: dict[int, str], timeout: float, token: threading.Event) -> int:
-        """Wait for a new block that has been broadcast to the peers. Return its height, or 0 on timeout."""
-        deadline = boot_clock() + timeout
-        first_height = 0
-        while boot_clock() < deadline and not token.is_set():
-            head = self._p2p_head(seen_hashes)
-            # The header store shows a block just before its broadcast, so a second response must confirm it.
-            if first_height and head > first_height and self._p2p_head(seen_hashes) >= head:
-                return head
-            first_height = first_height or head
-            time.sleep(POLL_INTERVAL_S)
-        return 0
-
-    def _p2p_head(self, seen_hashes: dict[int, str]) -> int:
-        """Return the height of the node's newest header, or 0 without a response. Add its hash to ``seen_hashes``."""
-        try:
-            head = self.client.p2p_head()
-        except RpcError:
-            return 0
-        if head["height"] and head["hash"]:
-            seen_hashes[head["height"]] = head["hash"]
-        return int(head["height"])
-
-    def _verify_stop(self) -> str:
-        """Wait until the node has stopped. Return why the stop could not be verified, or an empty string."""
-        if self._stopping is None:
-            return "the node was not stopped by this handover"
-        try:
-            return self._stopping.result(timeout=self.settings.stop_limit + 5)
-        except concurrent.futures.TimeoutError:
-            return f"{self.settings.service} did not stop within {self.settings.stop_limit:g} s"
-        except HaError as exc:
-            return exc.message
-
-    def _raise_fence(self) -> None:
-        files.make_dirs(parent(self.settings.fence), mode=0o700)
-        files.write_atomic(self.settings.fence, f"{self.settings.run}\n".encode(), mode=0o600)
 
     # -- leaving a cluster
 
@@ -343,7 +172,7 @@ class Machine:
         if settings.block_time < 2 * FOLLOWERS_TIMEOUT_S or self.mode() != "raft":
             return
         deadline = boot_clock() + FOLLOWERS_TIMEOUT_S
-        others = [address for name, address in self._raft_addresses().items() if name != settings.member]
+        others = list(settings.other_raft_addresses.values())
         with contextlib.suppress(RpcError):
             is_leader = (self.client.raft_node() or {}).get("is_leader")
             while is_leader and boot_clock() < deadline and election.listening(others):
@@ -373,7 +202,7 @@ class Machine:
                 record.write(settings, record.PROMISED, n, block_hash)
             elif settings.member != settings.server:
                 if settings.leads:
-                    self._raise_fence()
+                    self.unit.raise_fence()
                 if problem := self.unit.stop_proven():
                     return Failed(problem)
             self._held_hash = block_hash
@@ -451,7 +280,7 @@ class Machine:
             if error and settings.is_planned:
                 return Failed(f"the execution client of {settings.member} has an abandoned block {n + 1}, and {error}")
         try:
-            problem = self._verify_stop() if settings.to == CLUSTER else ""
+            problem = self.freezer.verify_stop() if settings.to == CLUSTER else ""
             if not problem and not os.path.exists(settings.fence):
                 problem = f"the fence file {settings.fence} was removed during the handover"
             mode = self.mode()
@@ -505,47 +334,9 @@ class Machine:
         except HaError as exc:
             return Started(exc.message)
         # After a restart of this process the node may already be the leader, which an election request would depose.
-        if settings.leads and settings.to == CLUSTER and self._stopping:
-            threading.Thread(target=lambda: self._elect(settings.member), daemon=True).start()
+        if settings.leads and settings.to == CLUSTER and self.freezer.stopping:
+            threading.Thread(target=lambda: self.first_leader.elect(settings.member), daemon=True).start()
         return Started()
-
-    def _elect(self, member: str, *, again: bool = False) -> None:
-        """Trigger an election on ``member``; with ``again``, only if none has started since the leader exited."""
-        addresses = self._raft_addresses()
-        if election.lead(addresses.pop(member), list(addresses.values()), again=again):
-            self.marks["stood"] = boot_clock()
-
-    def _raft_addresses(self) -> dict[str, tuple[str, int]]:
-        port = int(self.settings.raft_address.rpartition(":")[2])
-        return {name: (address, port) for name, address in self.settings.members.items()}
-
-    def keep_leading(self) -> None:
-        """Replace the first leader if its process exits before the cluster has produced a block.
-
-        Its Raft log has every block that it sent to the other members. While that log is empty no other member can
-        lead, so the node is restarted immediately. Otherwise its store may lack the newest block of the log, and the
-        node would double-sign that height. It then stays stopped for its unit's restart delay, and an election is
-        triggered on the member with the longest log.
-        """
-        if not self._leader_pid:
-            self._leader_pid = int(self.unit.facts().get("MainPID") or 0)
-            return
-        if os.path.exists(f"/proc/{self._leader_pid}") or not self._restarts_left:
-            return
-        self._leader_pid, self._restarts_left = 0, self._restarts_left - 1
-        proposed = newest_block(self.settings.state_dir, self.settings.unit)
-        self.journal("leader_ended", {"proposed": proposed})
-        if not proposed:
-            self.unit.restart()
-            successor = self.settings.member
-        else:
-            other_addresses = {
-                name: address for name, address in self._raft_addresses().items() if name != self.settings.member
-            }
-            successor = election.most_advanced(other_addresses)
-            self._restarts_left = 0
-        if successor:
-            threading.Thread(target=lambda: self._elect(successor, again=True), daemon=True).start()
 
     def _join(self, n: int, digest: str) -> None:
         """Switch this participant to its new mode. It joins a cluster only if it holds block ``n``."""
@@ -609,9 +400,9 @@ class Machine:
         settings = self.settings
         problem = ""
         try:
-            if self._stopping is not None:
+            if self.freezer.stopping is not None:
                 # A start during the stop would be lost, or would cancel the stop halfway.
-                is_stopped = not self._verify_stop()
+                is_stopped = not self.freezer.verify_stop()
                 # A sequencer that is stopped while it executes a block discards that block, but its client keeps it.
                 if is_stopped and self._target and self.client_ahead.find_head(self._target):
                     self.client_ahead.remove(self._target)
@@ -627,8 +418,8 @@ class Machine:
                 record.write(settings, record.OPEN)
         except (HaError, OSError) as exc:
             problem = str(exc)
-        self.await_step_down(is_aborted=True)
-        self.open_intake()
+        self.intake.await_step_down(is_aborted=True)
+        self.intake.reopen()
         return Returned(problem)
 
     def _await_caught_up(self, height: int) -> str:
@@ -638,7 +429,7 @@ class Machine:
         If the other members form a quorum, they continue without it and serve the missing blocks.
         """
         settings = self.settings
-        other_addresses = [address for name, address in self._raft_addresses().items() if name != settings.member]
+        other_addresses = list(settings.other_raft_addresses.values())
         quorum = (len(settings.members) + settings.away) // 2 + 1
         began = boot_clock()
         while (stored := self._height() or 0) < height:
@@ -672,30 +463,10 @@ class Machine:
             self.journal("port_freed", killed_process)
         self.unit.start()
 
-    def await_step_down(self, *, is_aborted: bool) -> None:
-        """Wait until no absent member leads without a quorum. After an abort, a new block proves the quorum."""
-        settings, began_ns = self.settings, time.time_ns()
 
-        def has_quorum() -> bool:
-            try:
-                # A rising height proves nothing, because the node also catches up on older blocks.
-                return is_aborted and int(self.client.block(0)["time_ns"]) > began_ns
-            except RpcError:
-                return False
-
-        if settings.intake_ports:
-            stale_leaders = wait_for_step_down(settings.unit, settings.members.values(), has_quorum)
-            if stale_leaders:
-                self.journal("stale_leaders", {"members": stale_leaders})
-
-    def open_intake(self) -> None:
-        if self.settings.holds_filter_polls:
-            set_drained(self.settings.unit, is_on=False)
-        if self.settings.intake_ports:
-            try:
-                open_intake(self.settings.table, run=self.run)
-                set_drained(self.settings.unit, is_on=False)
-                self.marks["intake_opened"] = boot_clock()
-            except HaError as exc:
-                # Do not fail the handover: the run's next step opens the ports, or fails with the reason.
-                sys.stderr.write(f"{exc.message}\n")
+def find_store_problem(store_paths: tuple[str, ...]) -> str:
+    """Return why a single sequencer would not open the cluster's blocks, and so would sign their heights again."""
+    for db_path in store_paths[:1]:  # the operator's path
+        if names := list_unlinked(db_path):
+            return f"{db_path}/{printable(names[0])} does not lead to the block store; run {playbook_command('repair')}"
+    return ""

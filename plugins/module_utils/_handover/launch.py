@@ -13,7 +13,8 @@ import shlex
 import sys
 import typing as t
 
-from .._member.drain_mark import reopen_script
+from .._drain.drain_mark import reopen_script
+from .._member.receipt import read_receipt
 from .._system import files as _files
 from .._system import journal, systemd, unit_writer
 from .._system.errors import HaError
@@ -91,8 +92,8 @@ def unit_text(settings: Settings, python: str) -> str:
 
 def receipt(settings: Settings) -> dict[str, t.Any] | None:
     """Return the receipt of this run's handover, or None if there is none yet."""
-    content = json.loads(_files.read_bytes(settings.receipt) or b"null")
-    return content if isinstance(content, dict) and content.get("run") == settings.run else None
+    content = read_receipt(settings.state)
+    return content if content.get("run") == settings.run else None
 
 
 def end(state: TrustedPath, *, check: bool = False, run: Runner = _run) -> bool:

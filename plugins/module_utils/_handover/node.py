@@ -15,6 +15,7 @@ import socket
 import sys
 import time
 import typing as t
+from collections.abc import Sequence
 
 from .._facts.origin import read_cgroup
 from .._node.block_log import HALTED
@@ -23,14 +24,12 @@ from .._system.as_account import account
 from .._system.errors import HaError
 from .._system.masking import COLOUR
 from .._system.process import run as _run
-from .._system.procfs import LISTEN, PROC, find_socket_holders, tcp_sockets
-from .._system.trusted_path import join
-from .._system.wait import boot_clock
+from .._system.procfs import LISTEN, find_socket_holders, read_entry, tcp_sockets
+from .._system.trusted_path import parent
+from .._system.wait import boot_clock, wait_until
 from .protocol import CLUSTER
 
 if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from .._system.process import Runner
     from .._system.procfs import TcpSocket
     from .settings import Settings
@@ -101,6 +100,10 @@ class NodeUnit:
             )
         return ""
 
+    def raise_fence(self) -> None:
+        files.make_dirs(parent(self.settings.fence), mode=0o700)
+        files.write_atomic(self.settings.fence, f"{self.settings.run}\n".encode(), mode=0o600)
+
     def start(self) -> None:
         done = self.run(["systemctl", "start", "--no-block", "--", self.settings.service], timeout=30)
         if done.rc != 0:
@@ -124,20 +127,15 @@ class NodeUnit:
 
         Each call rereads the journal, because ``journalctl --follow`` delivers new lines up to 250 ms late.
         """
-        match = f"_SYSTEMD_INVOCATION_ID={self._invocation}"
-        done = self.run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--all", f"--lines={lines}", match])
+        done = systemd.query_journal(f"--lines={lines}", f"_SYSTEMD_INVOCATION_ID={self._invocation}", run=self.run)
         return [COLOUR.sub("", line) for line in done.stdout.splitlines()] if done.rc == 0 and self._invocation else []
 
     def await_halted(self, limit: float = 1.0) -> list[str]:
         """Return the newest log lines once they include the final line of a clean shutdown; empty on timeout."""
-        deadline = boot_clock() + limit
-        while True:
-            lines = self.log()
-            if any(HALTED in line for line in lines):
-                return lines
-            if boot_clock() >= deadline:
-                return []
-            time.sleep(POLL_INTERVAL_S)
+        waited = wait_until(
+            self.log, lambda lines: any(HALTED in line for line in lines), timeout=limit, interval=POLL_INTERVAL_S
+        )
+        return waited.last if waited.ok else []
 
     # -- stopping
 
@@ -187,9 +185,7 @@ def end_holders(paths: Sequence[str], *, spared: str = "") -> list[str]:
     process exists.
     """
     killed: dict[str, None] = {}
-    while processes := [
-        pid for pid in open_files.find_holders(paths) if read_cgroup(join(PROC, str(pid), "cgroup")).name != spared
-    ]:
+    while processes := [pid for pid in open_files.find_holders(paths) if read_cgroup(pid).name != spared]:
         for pid in processes:
             with contextlib.suppress(OSError, HaError):  # the process has already exited
                 killed[_describe_process(str(pid))] = None
@@ -287,7 +283,7 @@ def _find_listeners(address: str) -> list[_Listener]:
 
 
 def _read_listener(pid: int, sock: TcpSocket, *, same_version: bool) -> _Listener:
-    cgroup = read_cgroup(join(PROC, str(pid), "cgroup"))
+    cgroup = read_cgroup(pid)
     # Only a container has its own PID namespace.
     is_container = bool(cgroup.container_id) or os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
     return _Listener(pid, os.stat(f"/proc/{pid}").st_uid, cgroup.name, is_container, sock.uid, same_version)
@@ -311,5 +307,5 @@ def _split_address(address: str) -> tuple[ipaddress.IPv4Address | ipaddress.IPv6
 
 
 def _describe_process(pid: str) -> str:
-    name = files.read_bytes(join(PROC, str(pid), "comm")) or b"?"
-    return f"{pid} ({name.decode(errors='replace').strip()})"
+    name = read_entry(pid, "comm") or "?"
+    return f"{pid} ({name.strip()})"

@@ -11,8 +11,10 @@ import json
 import re
 import sys
 import typing as t
+from collections.abc import Mapping
 
-from .._member.client_proxy import read_proxy
+from .._member.receipt import RECEIPT_RECORD, read_receipt
+from .._proxy.client_proxy import read_proxy
 from .._system import files, systemd
 from .._system import journal as _journal
 from .._system.errors import HaError
@@ -23,11 +25,8 @@ from .host import Machine
 from .node import end_listeners
 from .protocol import CLUSTER, SINGLE, Driver, Finish
 from .removal import remove_handover
-from .runtime import CoordinatorRuntime, ParticipantRuntime
+from .runtime import CoordinatorRuntime, ParticipantRuntime, notify_watchdog
 from .settings import Settings
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping
 
 
 def main(argv: list[str]) -> int:
@@ -77,21 +76,24 @@ class Handover:
         _journal.append(self.settings.journal, self.settings.run, event, facts)
 
     def write(self) -> None:
-        data = json.dumps(self.receipt, indent=1, sort_keys=True) + "\n"
-        files.write_atomic(self.settings.receipt, data.encode(), mode=0o600)
+        RECEIPT_RECORD.write(self.settings.state, self.receipt)
 
     async def serve(self, key: bytes) -> None:
         """Run the handover until it has ended here and no other member waits for the outcome."""
         settings, problem = self.settings, ""
         begin = record.begin(settings)
         if not begin.before:
+            # No node is stopped yet, and each of these steps can take seconds on a busy host.
+            notify_watchdog()
             record.write(settings, record.OPEN)
             try:
                 self.machine.check()
+                notify_watchdog()
                 # After the commit, a reboot must start this member's node, in the mode of its link.
                 systemd.enable(settings.service, run=self.machine.run)
             except HaError as exc:
                 problem = exc.message
+            notify_watchdog()
         elif settings.leads:
             if begin.before == record.COMMITTED and settings.to == CLUSTER:
                 # This process may have died between the rename and the check for stray nodes.
@@ -114,7 +116,7 @@ class Handover:
 
     def ended(self, end: Finish) -> None:
         """Write the outcome to the receipt immediately, and later whether block production continues."""
-        stored_receipt = json.loads(files.read_bytes(self.settings.receipt) or b"{}")
+        stored_receipt = read_receipt(self.settings.state)
         if stored_receipt.get("run") == self.settings.run and stored_receipt.get("final"):
             return  # it finished before a restart, and only other members still needed the outcome
         state = self.runtime.driver.state
@@ -128,9 +130,9 @@ class Handover:
         self.write()
         self.receipt.update(after.watch(self.machine, end.outcome, state.n, state.hash))
         if end.outcome == "committed":
-            self.machine.await_step_down(is_aborted=False)
+            self.machine.intake.await_step_down(is_aborted=False)
         if self.receipt.get("healthy", not self.settings.leads) or not self.settings.intake_required:
-            self.machine.open_intake()
+            self.machine.intake.reopen()
         if self.settings.to == SINGLE and end.outcome == "committed":
             self.receipt["transfer_downtimes_s"] = after.measure_transfers(self.machine, state.n)
         self.receipt.update(parts=self.parts(), final=True)

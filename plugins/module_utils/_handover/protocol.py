@@ -17,9 +17,7 @@ from __future__ import annotations
 
 import dataclasses
 import typing as t
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
+from collections.abc import Callable
 
 CLUSTER, SINGLE = "cluster", "single"
 """The target of a handover."""

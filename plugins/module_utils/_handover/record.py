@@ -7,12 +7,13 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import typing as t
 
+from .._records.store import Record, texts
 from .._system import files
 from .._system.errors import HaError
-from .._system.trusted_path import TrustedPath, join, parent
+from .._system.paths import HANDOVER_FOLDER
+from .._system.trusted_path import parent
 from .protocol import Begin
 
 if t.TYPE_CHECKING:
@@ -21,14 +22,19 @@ if t.TYPE_CHECKING:
 OPEN, PROMISED, COMMITTED = "open", "promised", "committed"
 
 
-def path(settings: Settings) -> TrustedPath:
-    return join(settings.folder, "record.json")
+class _Progress(t.NamedTuple):
+    state: str
+    n: int
+    hash: str
+
+
+_PROGRESS = Record(f"{HANDOVER_FOLDER}/record.json", _Progress)
+_HEARD = Record(f"{HANDOVER_FOLDER}/heard.json", texts)
 
 
 def write(settings: Settings, state: str, n: int = 0, digest: str = "") -> None:
     """Replace the record, and return once it is on disk."""
-    data = json.dumps({"state": state, "n": n, "hash": digest}).encode()
-    files.write_atomic(path(settings), data, mode=0o600)
+    _PROGRESS.write(settings.state, _Progress(state, n, digest))
 
 
 def begin(settings: Settings) -> Begin:
@@ -36,11 +42,10 @@ def begin(settings: Settings) -> Begin:
 
     On the coordinator the mode link decides; the record only adds height and hash.
     """
-    data = files.read_bytes(path(settings))
-    if data is None:
+    progress = _PROGRESS.read(settings.state)
+    if progress is None:
         return Begin()
-    content = json.loads(data)
-    state, n, digest = str(content["state"]), int(content["n"]), str(content["hash"])
+    state, n, digest = progress
     mode = files.read_link(settings.current)
     if settings.leads:
         state = COMMITTED if mode == settings.after else OPEN
@@ -54,9 +59,8 @@ def begin(settings: Settings) -> Begin:
 
 def heard(settings: Settings, members: set[str]) -> set[str]:
     """Record that ``members`` know the outcome, and return all that do. A restart does not wait for them again."""
-    file = join(settings.folder, "heard.json")
-    recorded = set(json.loads(files.read_bytes(file) or b"[]"))
+    recorded = set(_HEARD.find(settings.state) or ())
     if members - recorded:
         with contextlib.suppress(HaError):  # a full disk only costs a wait after the next restart
-            files.write_atomic(file, json.dumps(sorted(recorded | members)).encode(), mode=0o600)
+            _HEARD.write(settings.state, sorted(recorded | members))
     return recorded | members

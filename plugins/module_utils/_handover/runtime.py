@@ -19,6 +19,7 @@ import secrets
 import socket
 import threading
 import typing as t
+from collections.abc import Callable, Collection
 
 from .._system import root_port
 from .._system.wait import boot_clock
@@ -27,8 +28,6 @@ from . import protocol as p
 from .messages import MessageError
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable, Collection
-
     from .host import Machine
 
 HEARTBEAT_INTERVAL_S = 0.5
@@ -101,11 +100,11 @@ class _Runtime:
             self._send(action)
         elif isinstance(action, p.CloseIntake):
             token = self._new_token()
-            self._submit(lambda: host.close_intake(token), "intake_closed")
+            self._submit(lambda: host.intake.close(token), "intake_closed")
         elif isinstance(action, p.Freeze):
             self.mark("freeze")
             token = self._new_token()
-            self._submit(lambda: host.freeze(token), "frozen")
+            self._submit(lambda: host.freezer.freeze(token), "frozen")
         elif isinstance(action, p.Pause):
             n = action.n
             self.mark("freeze")

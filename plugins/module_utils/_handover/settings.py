@@ -7,18 +7,17 @@
 from __future__ import annotations
 
 import dataclasses
-import json
 import math
 import os
 import time
 import typing as t
 
-from .._system import files
+from .._member.receipt import read_receipt
+from .._records.store import Record
 from .._system.nftables import intake_table
 from .._system.paths import (
     CONFIG_DIR,
     HANDOVER_FOLDER,
-    RECEIPT,
     RUNTIME_DIR,
     STATE_DIR,
     UNITS,
@@ -34,6 +33,12 @@ UNWIND_S = 420.0
 """The timeouts for the stop of an execution client, its unwind and its start, together."""
 MIN_BLOCK_WAIT_S = 1.0
 """Limits that count blocks do not shrink below this block time, because polls, disks and networks get no faster."""
+
+
+def drain_timeout_s(block_time_s: float) -> float:
+    """Return for how long a handover waits for the two blocks of its drain. An idle lazy chain needs all of that."""
+    block_s = max(block_time_s, MIN_BLOCK_WAIT_S)
+    return min(5 * block_s + 1, 2 * block_s + 15)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -87,7 +92,7 @@ class Settings:
 
     @classmethod
     def load(cls, data: dict[str, t.Any]) -> Settings:
-        # A file that an earlier version of the collection left on a host may have settings that no longer exist.
+        """Like every record, it may have keys that this code does not know."""
         data = {
             name: value for name, value in data.items() if name in {field.name for field in dataclasses.fields(cls)}
         }
@@ -146,6 +151,15 @@ class Settings:
         return max(set(self.members) - {self.coordinator}, default="") if self.to == CLUSTER else ""
 
     @property
+    def raft_addresses(self) -> dict[str, tuple[str, int]]:
+        port = int(self.raft_address.rpartition(":")[2])
+        return {name: (address, port) for name, address in self.members.items()}
+
+    @property
+    def other_raft_addresses(self) -> dict[str, tuple[str, int]]:
+        return {name: address for name, address in self.raft_addresses.items() if name != self.member}
+
+    @property
     def leads(self) -> bool:
         return self.member == self.coordinator
 
@@ -189,10 +203,6 @@ class Settings:
         return join(self.folder, "client-stopped")
 
     @property
-    def receipt(self) -> TrustedPath:
-        return join(self.state, RECEIPT)
-
-    @property
     def number(self) -> TrustedPath:
         """The file with the number of the latest cluster that this host has been a member of."""
         return join(self.state, "cluster")
@@ -216,10 +226,16 @@ class Settings:
         return intake_table(self.unit)
 
 
+SETTINGS = Record(
+    f"{HANDOVER_FOLDER}/settings.json",
+    Settings.load,
+    remedy="Once no unit evnode-handover-* is active on any member, remove its directory",
+)
+
+
 def under_way(state: TrustedPath) -> Settings | None:
     """Return the settings of the handover that is still in this state directory, or None."""
-    data = files.read_bytes(join(state, HANDOVER_FOLDER, "settings.json"))
-    return Settings.load(json.loads(data)) if data else None
+    return SETTINGS.read(state)
 
 
 def busy(state: TrustedPath) -> str:
@@ -227,7 +243,7 @@ def busy(state: TrustedPath) -> str:
     handover = under_way(state)
     if not handover:
         return ""
-    receipt = json.loads(files.read_bytes(handover.receipt) or b"{}")
+    receipt = read_receipt(state)
     remaining = handover.longest - (time.time() - os.stat(os.path.join(handover.folder, "settings.json")).st_mtime)
     if remaining <= 0 or (receipt.get("run") == handover.run and receipt.get("final")):
         return ""

@@ -17,14 +17,15 @@ import re
 
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
+from .._system.masking import COLOUR
 from .._system.process import Runner
 from .._system.process import run as _run
+from .._system.systemd import query_journal
 from .member import Member
 
 _REJECTED = "invalid payload status"
 _LOG_S = 120  # longer than one round of the crash loop
 _LAST_LINES = 200  # ev-node prints its usage after an error
-_COLOR = re.compile(r"\x1b\[[\d;]*m")
 _HEIGHT = re.compile(r'[ "]height(?:=|":)(\d{1,20})')
 
 
@@ -37,12 +38,12 @@ def is_head_rejected(
     """
     if node_height is not None and node_height >= client_height:
         return False
-    query = ["--output=cat", f"--since=-{_LOG_S}s", f"--grep={_REJECTED}", "--reverse", "--lines=20"]
+    query = [f"--since=-{_LOG_S}s", f"--grep={_REJECTED}", "--reverse", "--lines=20"]
     if has_exited:
-        query = ["--output=cat", f"--lines={_LAST_LINES}"]
-    log = run(["journalctl", "--no-pager", "--quiet", "--all", *query, "--unit", unit]).stdout
+        query = [f"--lines={_LAST_LINES}"]
+    log = query_journal(*query, "--unit", unit, run=run).stdout
     rejections = "\n".join(line for line in log.splitlines() if _REJECTED in line)
-    return str(client_height) in _HEIGHT.findall(_COLOR.sub("", rejections))
+    return str(client_height) in _HEIGHT.findall(COLOUR.sub("", rejections))
 
 
 def find_rejected_height(member: Member, run: Runner = _run) -> int | None:

@@ -7,11 +7,11 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import time
 import typing as t
 
+from .._records.store import Record, texts
 from .._system import files, systemd
 from .._system.as_account import with_account
 from .._system.errors import HaError
@@ -26,7 +26,7 @@ from .isolated_node import recorded_binary
 if t.TYPE_CHECKING:
     from .member import Member
 
-_RECORD = "binaries.json"
+_RECORD = Record("binaries.json", texts)
 
 
 def list_binaries(member: Member) -> set[str]:
@@ -42,21 +42,17 @@ def record_running(member: Member) -> None:
 def record(member: Member, checksums: set[str]) -> None:
     listed = _read_list(member.state)
     if checksums - listed:
-        files.write_atomic(join(member.state, _RECORD), json.dumps(sorted(listed | checksums)).encode(), mode=0o600)
+        _RECORD.write(member.state, sorted(listed | checksums))
 
 
 def read_recorded(state: TrustedPath) -> set[str]:
-    """Return the recorded binaries. Releases before 1.3.0 kept no list, but noted the binary of the seal."""
-    with contextlib.suppress(HaError, ValueError):
-        return _read_list(state) or set(filter(None, [recorded_binary(state)]))
-    return set()
+    """Return the recorded binaries. Until the first stop or upgrade, that is the binary of the seal."""
+    return _read_list(state) or set(filter(None, [recorded_binary(state)]))
 
 
 def _read_list(state: TrustedPath) -> set[str]:
-    """A damaged file only means that a binary is tested again."""
-    with contextlib.suppress(HaError, TypeError, ValueError):
-        return set(map(str, json.loads(files.read_bytes(join(state, _RECORD)) or b"[]")))
-    return set()
+    """A damaged record only means that a binary is tested again."""
+    return set(_RECORD.find(state) or ())
 
 
 def _find_running(member: Member) -> set[str]:

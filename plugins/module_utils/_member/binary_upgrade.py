@@ -4,7 +4,7 @@
 """Replace the binary of a member's node or execution client, and restore the previous one if the upgrade fails.
 
 Root replaces the file only if no other account can change any directory above it. Otherwise the file is replaced as the
-account that can.
+account that can. The client's chain file is replaced in the same way.
 
 Until an upgrade is complete on all members, ``<binary>.before-<new checksum>`` is the binary that it has replaced. If
 another upgrade begins meanwhile, that file becomes ``<binary>.evnode-ha-last-good``.
@@ -17,6 +17,7 @@ import glob
 import mmap
 import os
 import typing as t
+from collections.abc import Iterator
 
 from .._node.da_polling import can_poll
 from .._system import selinux, trust
@@ -27,8 +28,6 @@ from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, parent, require_trusted, resolve, with_suffix
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from .._types.upgrade import Binaries, Comparison, KeptBinary
     from .member import Member
 
@@ -46,6 +45,7 @@ class Upgrade(t.NamedTuple):
 
     ``is_due`` means that the member has a different binary. If it is false, an earlier upgrade to this binary is not
     complete. ``is_kept``: the new binary is the member's last good one, which takes the place of ``source``.
+    Unless it ``is_binary``, the new file gets the permissions of the old one.
     """
 
     path: str
@@ -54,15 +54,20 @@ class Upgrade(t.NamedTuple):
     sha256: str
     is_due: bool = True
     is_kept: bool = False
+    is_binary: bool = True
 
     def write_staged(self) -> None:
         """Write the new binary next to the running one, with the same SELinux label."""
         if self.is_kept:
-            self._run_as_owner(lambda path: _copy(find_last_good(path) or path, with_suffix(path, _NEXT)))
+            self._run_as_owner(
+                lambda path: _copy(find_last_good(path) or path, with_suffix(path, _NEXT), self.is_binary)
+            )
         else:
             with _map_file(require_trusted(self.source)) as content:
                 # The forked child inherits the mapping, so the account needs no read access to the source.
-                self._run_as_owner(lambda path: write_atomic(with_suffix(path, _NEXT), content, mode=0o755))
+                self._run_as_owner(
+                    lambda path: _write(with_suffix(path, _NEXT), content, None if self.is_binary else path)
+                )
         self._run_as_owner(lambda path: selinux.copy_label(path, path + _NEXT))
 
     @contextlib.contextmanager
@@ -78,7 +83,7 @@ class Upgrade(t.NamedTuple):
 
     def swap(self) -> None:
         """Atomically install the new binary, and keep the old one next to it."""
-        self._run_as_owner(lambda path: _swap(path, self.sha256))
+        self._run_as_owner(lambda path: _swap(path, self.sha256, self.is_binary))
 
     def undo(self) -> None:
         """Restore the binary that ran before this upgrade."""
@@ -107,10 +112,10 @@ class Upgrade(t.NamedTuple):
             raise UpgradeError(f"{self.path} cannot be replaced: {exc.strerror}") from exc
 
 
-def plan_upgrade(member: Member) -> Upgrade | None:
+def plan_upgrade(member: Member, program: str | None, sha256: str) -> Upgrade | None:
     """Return the upgrade that a member needs, or None. Raise UpgradeError if its binary must not be replaced."""
     account = service_account(member.profile)
-    return plan_replacement(member.profile["binary"], account, str(member.program), member.program_sha256)
+    return plan_replacement(member.profile["binary"], account, str(program), sha256)
 
 
 def plan_replacement(binary: str, account: Account, source: str, sha256: str) -> Upgrade | None:
@@ -126,9 +131,9 @@ def plan_replacement(binary: str, account: Account, source: str, sha256: str) ->
     return Upgrade(path, rights, source, sha256, is_due, kept == sha256) if is_due or kept else None
 
 
-def read_binaries(member: Member) -> Binaries:
+def read_binaries(member: Member, program: str | None, sha256: str) -> Binaries:
     """Compare the member's binaries with the new one. Raise UpgradeError like ``plan_upgrade``."""
-    binary, sha256 = member.profile["binary"], member.program_sha256
+    binary = member.profile["binary"]
 
     def inspect(link: TrustedPath) -> Binaries:
         path = resolve(link)
@@ -141,8 +146,8 @@ def read_binaries(member: Member) -> Binaries:
         return {**compared, "can_poll": polls}
 
     found = with_account(_select_account(binary, service_account(member.profile)), binary, inspect)
-    if found["can_poll"] is None and member.program and os.path.exists(member.program):
-        source = require_trusted(member.program)
+    if found["can_poll"] is None and program and os.path.exists(program):
+        source = require_trusted(program)
         found["can_poll"] = can_poll(source) if sha256_file(source) == sha256 else None
     return found
 
@@ -197,10 +202,10 @@ def _list_backups(path: TrustedPath) -> list[TrustedPath]:
     return [with_suffix(path, name[len(path) :]) for name in found]
 
 
-def _swap(path: TrustedPath, sha256: str) -> None:
+def _swap(path: TrustedPath, sha256: str, is_binary: bool) -> None:
     if sha256_file(with_suffix(path, _NEXT)) != sha256:
         raise UpgradeError(
-            f"{path}{_NEXT} does not have the checksum of the new binary: the file was replaced after it was staged. "
+            f"{path}{_NEXT} does not have the expected checksum: the file was replaced after it was staged. "
             "It was not installed. Find out what changed it, and run the playbook again"
         )
     if backups := _list_backups(path):
@@ -210,15 +215,25 @@ def _swap(path: TrustedPath, sha256: str) -> None:
     try:
         os.link(path, before)
     except PermissionError:  # fs.protected_hardlinks: the account does not own the binary
-        _copy(path, before)
+        _copy(path, before, is_binary)
         selinux.copy_label(path, before)
     rename(with_suffix(path, _NEXT), path)
     fsync_dir(parent(path))
 
 
-def _copy(source: TrustedPath, target: TrustedPath) -> None:
+def _copy(source: TrustedPath, target: TrustedPath, is_binary: bool) -> None:
     with _map_file(source) as content:
-        write_atomic(target, content, mode=0o755)
+        _write(target, content, None if is_binary else source)
+
+
+def _write(path: TrustedPath, content: bytes | mmap.mmap, like: TrustedPath | None) -> None:
+    """Write a binary, or a file with the permissions of ``like``. Only root can give it that file's owner."""
+    if like is None:
+        write_atomic(path, content, mode=0o755)
+        return
+    status = os.stat(like)
+    uid, gid = (status.st_uid, status.st_gid) if os.geteuid() == 0 else (None, None)
+    write_atomic(path, content, mode=status.st_mode, uid=uid, gid=gid)
 
 
 @contextlib.contextmanager

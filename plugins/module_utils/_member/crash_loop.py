@@ -13,15 +13,12 @@ from __future__ import annotations
 
 import re
 import time
-import typing as t
 
 from .._system import systemd
 from .._system.files import read_bytes
+from .._system.process import Runner
 from .._system.trusted_path import join
 from .guard_state import HAS_LED, guard_directory
-
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
 
 COMMAND_NAME = "evnode-ha-restart-delay"
 """Identifies the command among a unit's ExecStartPre= lines."""
@@ -87,10 +84,9 @@ def count_crashes(unit: str, since_s: float | None, run: Runner) -> int:
         return 0
     record = _read_record(unit)
     if record is None:
-        # Without a guard, or with the unit of an earlier release, every recent restart counts.
+        # Without the record, which is in the guard's directory, every recent restart counts.
         match = [f"UNIT={unit}.service", f"MESSAGE_ID={_RESTART_MESSAGE_ID}", "_PID=1"]
-        command = ["journalctl", "--no-pager", "--quiet", "--output=cat", f"--since=-{_RESET_AFTER_S}s", *match]
-        count = len(run(command).stdout.splitlines())
+        count = len(systemd.query_journal(f"--since=-{_RESET_AFTER_S}s", *match, run=run).stdout.splitlines())
     elif state == "failed":
         count = 0  # it was stopped, because a unit that writes the record has no start limit
     else:

@@ -7,19 +7,15 @@ from __future__ import annotations
 
 import contextlib
 import os
-import typing as t
+from collections.abc import Iterator
 
+from .._drain.drain_mark import reopen_ports
 from .._system import files, systemd
 from .._system.errors import HaError
 from .._system.paths import fence_path, handover_unit
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join, parent
-from .drain_mark import reopen_ports
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterator
-
-    from .._system.process import Runner
 
 
 class FenceError(HaError):

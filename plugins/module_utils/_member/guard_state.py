@@ -4,9 +4,9 @@
 
 """The files through which the guard communicates with the node's unit, the watch service and the playbooks.
 
-They are in the guard's runtime directory, whose modification time is the guard's heartbeat. The directory survives a
-restart of the guard, so its files are read by other versions of the collection. The node's account can write anything
-there.
+All but the progress record are in the guard's runtime directory, whose modification time is the guard's heartbeat. The
+directory survives a restart of the guard, so its files are read by other versions of the collection. The node's account
+can write anything there.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ import os
 import typing as t
 
 from .._system.errors import HaError, printable
-from .._system.files import read_bytes, write_atomic
+from .._system.files import closing_fd, read_bytes, write_atomic
 from .._system.json_text import parse_json
-from .._system.service_names import GUARD, runtime_directory
+from .._system.service_names import GUARD, runtime_directory, service_name
 from .._system.trusted_path import TrustedPath, join
 
 LOGGED_HEIGHT = "logged_height"
@@ -40,6 +40,8 @@ START_REQUESTED, START_ALLOWED = "start_requested", "start_allowed"
 """The first leader's unit creates the first while it delays its node, the guard the second if another member leads."""
 HAS_LED = "has_led"
 """Created by the guard if the node leads, and removed by its next start: that exit was no crash, see ``crash_loop``."""
+PROGRESS = "raft-progress"
+"""In the guard's state directory, which survives a reboot: how far Raft's files have come, see ``start_check``."""
 _STATUS = "status.json"
 _MAX_BYTES = 4096
 
@@ -52,8 +54,31 @@ class GuardStatus(t.NamedTuple):
     """Why the guard cannot flush the block store."""
 
 
+class Progress(t.NamedTuple):
+    """The last transaction ID of each Raft file, 0 if the node does not use it, and the highest block of the log."""
+
+    log: int = 0
+    votes: int = 0
+    height: int = 0
+
+
 def guard_directory(unit: str) -> TrustedPath:
     return runtime_directory(GUARD, unit)
+
+
+def progress_path(unit: str) -> TrustedPath:
+    return join(TrustedPath("/var/lib"), service_name(GUARD, unit), PROGRESS)
+
+
+def read_progress(path: TrustedPath) -> Progress | None:
+    """Return the progress record, None if it is damaged."""
+    content = read_bytes(path, max_bytes=_MAX_BYTES, follow_link=False)
+    if content is None:
+        return Progress()
+    fields = content.split()
+    if len(fields) == len(Progress._fields) and all(field.isdigit() for field in fields):
+        return Progress(*map(int, fields))
+    return None
 
 
 def write_status(directory: TrustedPath, status: GuardStatus) -> None:
@@ -84,11 +109,9 @@ def publish_height(directory: TrustedPath, name: str, height: int) -> None:
     temporary = join(directory, f".{name}.new")
     with contextlib.suppress(OSError):
         fd = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_TRUNC | os.O_NOFOLLOW | os.O_NONBLOCK, 0o600)
-        try:
+        with closing_fd(fd):
             os.fchmod(fd, 0o644)
             os.write(fd, str(height).encode())
-        finally:
-            os.close(fd)
         os.replace(temporary, join(directory, name))
 
 

@@ -6,14 +6,15 @@
 
 from __future__ import annotations
 
-import json
 import os
 import typing as t
 
-from .._system import files
+from .._records.store import Record
 from .._system.paths import STATE_DIR, UNITS
 from .._system.trusted_path import TrustedPath, join, parent
 from .._types.status import Halt, StoredBlock
+
+_HALT = Record("halt.json", Halt)
 
 
 def drop_in_path(unit: str) -> TrustedPath:
@@ -21,7 +22,7 @@ def drop_in_path(unit: str) -> TrustedPath:
 
 
 def record_path(unit: str) -> TrustedPath:
-    return join(STATE_DIR, unit, "halt.json")
+    return _HALT.path(join(STATE_DIR, unit))
 
 
 def is_halted(unit: str) -> bool:
@@ -34,19 +35,12 @@ def read_halt(unit: str) -> Halt | None:
 
 def read_record(unit: str) -> Halt:
     """The record outlasts the halt until the chain has a new block, for a second halt after a failed resume."""
-    record = json.loads(files.read_bytes(record_path(unit)) or b"{}")
-    return Halt(
-        checksums=record.get("checksums", {}),
-        stopped=record.get("stopped", []),
-        height=record.get("height"),
-        stored_heights=record.get("stored_heights"),
-        store=record.get("store"),
-    )
+    unknown = Halt(checksums={}, stopped=[], height=None, stored_heights=None, store=None)
+    return _HALT.find(join(STATE_DIR, unit)) or unknown
 
 
 def write_halt(unit: str, halt: Halt) -> None:
-    files.make_dirs(parent(record_path(unit)), mode=0o700)
-    files.write_atomic(record_path(unit), json.dumps(halt).encode(), mode=0o600)
+    _HALT.write(join(STATE_DIR, unit), halt)
 
 
 def find_write_problem(unit: str) -> str | None:

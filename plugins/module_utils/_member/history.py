@@ -12,6 +12,7 @@ following the chain, so only the parent hash in the next block reveals the fork.
 from __future__ import annotations
 
 import json
+import re
 import time
 import typing as t
 from collections.abc import Callable
@@ -34,9 +35,13 @@ _MAX_OLD_BLOCKS, _OLD_TIMEOUT_S = 200, 0.2
 """The same limits for the blocks from before the first update."""
 _FAST_CHAIN_BLOCKS = 50
 """An update with this many new blocks compares only this many old ones, to limit its CPU time."""
-_WRITE_INTERVAL_BLOCKS = 100
+WRITE_INTERVAL_BLOCKS = 100
 _MAX_CONSECUTIVE_MISMATCHES = 10
 """This many mismatches in a row indicate a different header format: earlier versions have more fields."""
+_REJECTION = re.compile(
+    "block references do not match|invalid last (app|header) hash|diverged from raft|block hash mismatch"
+    "|header hash mismatch: [0-9a-f]+ vs"
+)
 
 
 class Node(t.Protocol):
@@ -94,6 +99,11 @@ def extend(
     return _drop_false_forks(_merge(lowest, newest, part, known), _MAX_CONSECUTIVE_MISMATCHES)
 
 
+def is_rejection(error: str) -> bool:
+    """Return whether a node has exited with this error because the next block does not build on its own."""
+    return bool(_REJECTION.search(error))
+
+
 def describe_unread(history: History | None, newest: int) -> str | None:
     """Return why a result of ``extend`` does not reach the height of the store, None if it does."""
     highest = history.highest if history else 1
@@ -110,12 +120,10 @@ def _drop_false_forks(history: History, min_count: int) -> History:
     return History(min(history.lowest, history.highest - count), history.highest - count, history.forks[count:])
 
 
-def extend_back(
-    node: Node, known: History, *, max_blocks: int, timeout: float, monotonic: Callable[[], float] = time.monotonic
-) -> History:
+def extend_back(node: Node, known: History, *, max_blocks: int, timeout: float) -> History:
     """Extend ``known`` downwards by at most ``max_blocks`` blocks."""
     end = max(known.lowest - max_blocks, 1)
-    part = _compare(node, known.lowest, end, monotonic() + timeout, monotonic, proven=True)
+    part = _compare(node, known.lowest, end, time.monotonic() + timeout, time.monotonic, proven=True)
     return _merge(part.lowest, known.highest, part, known) if part else known
 
 
@@ -226,7 +234,7 @@ def _is_worth_writing(history: History, written: History | None) -> bool:
     if written is None or history.forks != written.forks:
         return True
     change = max(history.highest - written.highest, abs(history.lowest - written.lowest))
-    return change >= _WRITE_INTERVAL_BLOCKS
+    return change >= WRITE_INTERVAL_BLOCKS
 
 
 def history_path(unit: str, state_directories: TrustedPath = STATE_DIRECTORIES) -> TrustedPath:

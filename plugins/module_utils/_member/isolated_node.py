@@ -11,12 +11,12 @@ data in the node's home, regardless of where the block store is.
 from __future__ import annotations
 
 import contextlib
-import json
 import os
 import subprocess
 import typing as t
 
-from .._node.raft_probe import RaftProbeError, query_member
+from .._node.raft_probe import find_member
+from .._records.store import Record
 from .._system import as_account
 from .._system import files as _files
 from .._system.as_user import run_as, temporary_home
@@ -39,36 +39,36 @@ class IsolatedNodeError(HaError):
     """The isolated node failed to run."""
 
 
+class _Application(t.NamedTuple):
+    """The result of the last isolated run."""
+
+    binary_sha256: str | None = None
+    in_home: t.Sequence[str] = ()
+
+
+_APPLICATION = Record("application.json", _Application)
+
+
 def data_in_home(member: Member, account: as_account.Account) -> list[str]:
     """Return the entries that the binary creates in its home besides the block store, as seen in an isolated run."""
-    path = _record_path(member)
-    record = json.loads(_files.read_bytes(path) or b"{}")
-    if record.get("binary_sha256") != member.profile.get("binary_sha256"):
+    if recorded_binary(member.state) != member.profile.get("binary_sha256"):
         write_membership(member, account)
-        record = json.loads(_files.read_bytes(path) or b"{}")
-    return list(record.get("in_home") or [])
+    return recorded_data_in_home(member.state)
 
 
 def recorded_data_in_home(state_dir: TrustedPath) -> list[str]:
     """Return the last result of ``data_in_home`` for the member with this state directory, without running a node."""
-    return list(json.loads(_files.read_bytes(join(state_dir, "application.json")) or b"{}").get("in_home") or [])
+    return list((_APPLICATION.read(state_dir) or _Application()).in_home)
 
 
 def recorded_binary(state_dir: TrustedPath) -> str | None:
     """Return the checksum of the binary with which the member was last sealed or inspected."""
-    record = json.loads(_files.read_bytes(join(state_dir, "application.json")) or b"{}")
-    return t.cast("str | None", record.get("binary_sha256"))
-
-
-def _record_path(member: Member) -> TrustedPath:
-    return join(member.state, "application.json")
+    return (_APPLICATION.find(state_dir) or _Application()).binary_sha256
 
 
 def _record_home_entries(member: Member, names: list[str]) -> None:
     in_home = sorted(set(names) - {_STORE, _RAFT, _PASSPHRASE, _CONFIG})
-    record = {"binary_sha256": member.profile.get("binary_sha256"), "in_home": in_home}
-    _files.make_dirs(member.state, mode=0o700)
-    _files.write_atomic(_record_path(member), json.dumps(record).encode(), mode=0o600)
+    _APPLICATION.write(member.state, _Application(member.profile.get("binary_sha256"), in_home))
 
 
 def write_membership(member: Member, account: as_account.Account, raft_dir: str = "") -> None:
@@ -97,6 +97,7 @@ def write_membership(member: Member, account: as_account.Account, raft_dir: str 
         working_directory = node["working_directory"] or home
         # The shell stays as PID 1, which ignores SIGTERM. The node handles that signal only once it is running.
         with new_pid_namespace():
+            # pylint: disable-next=ansible-bad-function
             process = subprocess.Popen(
                 ["/bin/sh", "-c", 'cd "$0"; "$@"; exit', working_directory, node["binary"], *arguments, *overrides],
                 stdin=subprocess.DEVNULL,
@@ -156,7 +157,5 @@ def start_flags(home: str) -> list[str]:
 
 
 def _has_membership(member: Member) -> bool:
-    try:
-        return query_member(member.me["raft_address"], timeout=0.5).last_index > 0
-    except RaftProbeError:
-        return False
+    found = find_member(member.me["raft_address"], timeout=0.5)
+    return found is not None and found.last_index > 0

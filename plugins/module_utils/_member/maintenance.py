@@ -6,22 +6,21 @@
 
 from __future__ import annotations
 
-import json
 import os
 
+from .._records.store import Record, texts
 from .._system import files, systemd, unit_writer
 from .._system.paths import MARK, STATE_DIR, UNITS
 from .._system.trusted_path import TrustedPath, join, parent
 from .._types.status import Maintenance
 from .halt import is_halted
 
+_MEMBERS = Record("maintenance.json", texts)
+"""The members in maintenance. Every member has the list, so a damaged one is written again."""
+
 
 def drop_in_path(unit: str) -> TrustedPath:
     return join(UNITS, f"{unit}.service.d", "evnode-maintenance.conf")
-
-
-def record_path(unit: str) -> TrustedPath:
-    return join(STATE_DIR, unit, "maintenance.json")
 
 
 def is_kept_stopped(unit: str) -> bool:
@@ -31,7 +30,7 @@ def is_kept_stopped(unit: str) -> bool:
 def read_maintenance(unit: str) -> Maintenance:
     return {
         "is_on": os.path.exists(drop_in_path(unit)),
-        "members": json.loads(files.read_bytes(record_path(unit)) or b"[]"),
+        "members": _MEMBERS.find(join(STATE_DIR, unit)) or [],
     }
 
 
@@ -64,8 +63,7 @@ def set_maintenance(unit: str, wanted: Maintenance, *, check: bool) -> bool:
     if must_stop:
         systemd.stop(service)
     if wanted["members"]:
-        files.make_dirs(parent(record_path(unit)), mode=0o700)
-        files.write_atomic(record_path(unit), json.dumps(wanted["members"]).encode(), mode=0o600)
+        _MEMBERS.write(join(STATE_DIR, unit), list(wanted["members"]))
     else:
-        files.remove_files([record_path(unit)])
+        _MEMBERS.remove(join(STATE_DIR, unit))
     return True

@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import types
 import typing as t
 
 from .._node.host_address import replace_address
@@ -57,7 +56,7 @@ class Client(t.NamedTuple):
 
 
 class Member(t.NamedTuple):
-    """Options of the module ``member``; ``profile`` is what sequencer_info returns."""
+    """Who a member is, and where its files are. ``profile`` is what sequencer_info returns."""
 
     profile: MemberProfile
     cluster: t.Mapping[str, t.Any]
@@ -66,26 +65,8 @@ class Member(t.NamedTuple):
     role: str = "joiner"
     environment: t.Sequence[str] = ()
     client: Client | None = None
-    leader_too: bool = False
-    restart_reason: str = ""
-    members_down: t.Sequence[str] = ()
-    program: str | None = None
-    program_sha256: str = ""
-    client_sha256: str = ""
-    application_flags: str | None = None
-    allow_unguarded: bool = False
-    has_run: bool = False
     intake_ports: t.Sequence[int] = ()
-    timeout: float = 60.0
     watch_port: int | None = None
-    fault: str | None = None
-    successor: str | None = None
-    addresses: t.Mapping[str, t.Sequence[str]] = types.MappingProxyType({})
-    keep_staged: bool = False
-    files: str | None = None
-    run_key: str | None = None
-    keep_running_guard: bool = False
-    only_installed: bool = False
     self_repair: bool = False
     config_dir: TrustedPath = paths.CONFIG_DIR
     state_dir: TrustedPath = paths.STATE_DIR
@@ -115,7 +96,8 @@ class Member(t.NamedTuple):
     @property
     def me(self) -> t.Mapping[str, t.Any]:
         """This member, with ``node_id``, ``address`` and ``raft_address``."""
-        return next(member for member in self.cluster["members"] if member["name"] == self.name)
+        members: t.Sequence[t.Mapping[str, t.Any]] = self.cluster["members"]
+        return next(member for member in members if member["name"] == self.name)
 
     @property
     def others(self) -> list[t.Mapping[str, t.Any]]:

@@ -10,22 +10,19 @@ import contextlib
 import os
 import time
 import typing as t
+from collections.abc import Callable
 
 from .._node.raft_store import LOG, last_index
 from .._system.as_account import Account, with_account
 from .._system.errors import HaError
 from .._system.files import fsync_dir, read_bytes, read_link, remove_files, switch_link, write_atomic
 from .._system.paths import MODE_FILES, STATE_DIR
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.procfs import is_replaced
 from .._system.systemd import STARTED, seconds_since_start, show
 from .._system.trusted_path import TrustedPath, join, parent
 from .incomplete_copy import list_directories, marker_path
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
-    from .._system.process import Runner
 
 ABSENT = "absent"
 LOST = "lost"

@@ -19,6 +19,7 @@ from collections.abc import Mapping
 from .._system import tree
 from .._system.as_account import Account, Refusal, as_account, dir_refusal, named, rights_for
 from .._system.trust import exposure
+from .._system.trusted_path import is_within
 from .store import locate
 
 # Time limit for scanning a home, whose block store may have many files. A wrong owner usually affects whole
@@ -39,7 +40,7 @@ def directory_refusals(node: Mapping[str, t.Any], raft_dir: str, account: Accoun
     home_refusal = dir_refusal(account, home) or _foreign_files_refusal(home, account)
     # A refusal of the home covers the directories in it.
     checked = [
-        path for path in other_directories if not (home_refusal and _is_below(path, home)) or os.path.islink(path)
+        path for path in other_directories if not (home_refusal and is_within(path, home)) or os.path.islink(path)
     ]
     return [refusal for refusal in (home_refusal, *(dir_refusal(account, path) for path in checked)) if refusal]
 
@@ -51,7 +52,7 @@ def file_refusals(node: Mapping[str, t.Any], account: Account, *, has_binary: bo
     refused = [
         _secret_refusal(path, account, is_shared=is_shared)
         for path, is_shared in secrets.items()
-        if path and not _is_below(path, str(node["home"]))
+        if path and not is_within(path, str(node["home"]))
     ]
     if not has_binary:
         refused.append(binary_refusal(str(node["binary"])))
@@ -89,10 +90,6 @@ def binary_refusal(binary: str) -> Refusal | None:
         f"an account other than root could replace a binary in {directory}, because {weakness.reason}",
         remedy,
     )
-
-
-def _is_below(path: str, directory: str) -> bool:
-    return f"{path}/".startswith(f"{directory}/")
 
 
 def _foreign_files_refusal(home: str, account: Account) -> Refusal | None:

@@ -15,7 +15,7 @@ import os
 import re
 import typing as t
 
-from .._system.files import read_bytes
+from .._system.files import read_text
 from .._system.procfs import PROC, status
 from .._system.trusted_path import TrustedPath, join
 
@@ -80,13 +80,31 @@ def read_node_memory(unit: str, cgroups: TrustedPath = _CGROUPS, proc: TrustedPa
     if anonymous is None:
         anonymous = _sum_processes(join(cgroups, layout.process_tree, *names), proc)
     headrooms = []
-    if (host_kib := _read_numbers(join(proc, "meminfo")).get("MemAvailable")) is not None:
-        headrooms.append(host_kib * 1024)
+    if (on_host := read_available_memory(proc)) is not None:
+        headrooms.append(on_host)
     # From the root on, which has a limit if the host is a container.
     for depth in range(len(names) + 1):
         if (headroom := _read_headroom(join(cgroups, layout.memory_tree, *names[:depth]), layout)) is not None:
             headrooms.append(headroom)
     return NodeMemory(anonymous, min(headrooms, default=None))
+
+
+def read_available_memory(proc: TrustedPath = PROC) -> int | None:
+    """Return how many bytes the host can give to processes without swapping."""
+    kib = _read_numbers(join(proc, "meminfo"))
+    if "MemAvailable" not in kib:
+        return None
+    return kib["MemAvailable"] * 1024 + _read_evictable_arc(proc, kib.get("MemTotal", 0) * 1024)
+
+
+def _read_evictable_arc(proc: TrustedPath, total_bytes: int) -> int:
+    """Return what the cache of ZFS gives up under memory pressure. The kernel counts it as used."""
+    text = _read_value(join(proc, "spl", "kstat", "zfs", "arcstats"))
+    arc = {name: int(value) for name, value in re.findall(r"^(\w+) +\d+ +(\d+)$", text, re.MULTILINE)}
+    if total_bytes < 0.9 * arc.get("memory_all_bytes", 0):
+        return 0  # a container with its own meminfo, whose limit the host's cache does not raise
+    clean = sum(arc.get(f"{state}_evictable_{kind}", 0) for state in ("mru", "mfu") for kind in ("data", "metadata"))
+    return max(min(clean, arc.get("size", 0) - arc.get("c_min", 0)), 0)
 
 
 def _find_cgroup(directory: TrustedPath, service: str) -> list[str] | None:
@@ -103,25 +121,25 @@ def _find_cgroup(directory: TrustedPath, service: str) -> list[str] | None:
 
 def _sum_processes(cgroup: TrustedPath, proc: TrustedPath) -> int | None:
     """Return the anonymous memory of a cgroup without memory accounting; None if its processes are hidden."""
-    sizes = [status(pid, proc).get("RssAnon") for pid in _read_text(join(cgroup, "cgroup.procs")).split()]
+    sizes = [status(pid, proc).get("RssAnon") for pid in _read_value(join(cgroup, "cgroup.procs")).split()]
     return sum(int(size.split()[0]) * 1024 for size in sizes if size) or None
 
 
 def _read_headroom(cgroup: TrustedPath, layout: _Layout) -> int | None:
     """Return how much a cgroup can grow before it reaches its own limit; None if it has none."""
-    texts = [_read_text(join(cgroup, name)) for name in layout.limit_files]
+    texts = [_read_value(join(cgroup, name)) for name in layout.limit_files]
     limits = [int(text) for text in texts if text.isdigit()]
     if not limits:
         return None
     stat = _read_numbers(join(cgroup, "memory.stat"))
     reclaimable = sum(stat.get(key, 0) for key in layout.reclaimable_keys)
-    used = int(_read_text(join(cgroup, layout.usage_file))) - reclaimable
+    used = int(_read_value(join(cgroup, layout.usage_file))) - reclaimable
     return max(min(limits) - used, 0)
 
 
 def _read_numbers(path: TrustedPath) -> dict[str, int]:
-    return {key: int(value) for key, value in re.findall(r"^(\w+):? +(\d+)", _read_text(path), re.MULTILINE)}
+    return {key: int(value) for key, value in re.findall(r"^(\w+):? +(\d+)", _read_value(path), re.MULTILINE)}
 
 
-def _read_text(path: TrustedPath) -> str:
-    return (read_bytes(path, max_bytes=_MAX_FILE_BYTES) or b"").decode().strip()
+def _read_value(path: TrustedPath) -> str:
+    return read_text(path, max_bytes=_MAX_FILE_BYTES).strip()

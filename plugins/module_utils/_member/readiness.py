@@ -9,20 +9,19 @@ from __future__ import annotations
 import ipaddress
 import os
 import typing as t
+from collections.abc import Iterator
 
-from .._system.as_account import as_account, named
 from .._system.errors import HaError
-from .._system.json_text import parse_json
+from .._system.ip_stack import list_local_addresses
 from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.service_account import service_account
-from . import disks
+from . import disks, start_check
 from . import mode as _mode
+from .start_files import find_file_problems
 from .store import locate
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator
-
     from .._system.process import Runner
     from .member import Member
 
@@ -57,33 +56,19 @@ def list_start_files(member: Member) -> dict[str, tuple[str, int]]:
 
 
 def _find_problems(member: Member, run: Runner) -> Iterator[str]:
-    node, owner = member.profile, service_account(member.profile, run=run)
-    for path in _mode.missing_files(member.config_dir, member.unit, "raft"):
+    owner = service_account(member.profile, run=run)
+    missing = _mode.missing_files(member.config_dir, member.unit, "raft")
+    for path in missing:
         yield f"{path} is missing. Run {playbook_command('repair')} to restore it"
+    if not missing and (refusal := start_check.find_refusal(member.unit, owner, member.raft_dir, member.config_dir)):
+        yield f"it has {refusal['found']}. See {start_check.MANUAL}"
     if full_disk := disks.find_start_problem(member.unit, member.config_dir):
         yield f"it has {full_disk}"
-    checked = list_start_files(member)
-
-    def refused() -> list[str]:
-        return [name for name, (path, right) in checked.items() if not os.access(path, right)]
-
-    for name in as_account(owner, refused):
-        path, right = checked[name]
-        if not os.path.lexists(path):
-            yield f"{name} is missing at {path}. Restore it, or rebuild this member with evnode_wiped"
-        elif right & os.X_OK:
-            yield f"{named(owner)} cannot access {name} at {path}. Give it to that account with chown -R"
-        else:
-            remedy = f"Run chown {node['user']}:{node['group']} {path}"
-            yield f"{named(owner)} cannot read {name} at {path}. {remedy}"
+    for problem in find_file_problems(list_start_files(member), owner):
+        yield f"{problem['found']}. {problem['remedy']}"
     address, addresses = ipaddress.ip_address(member.me["address"]), list_local_addresses(run)
     if addresses and address not in addresses:
         yield (
             f"this host does not have the address {address} of {member.name}. Correct the inventory or the host's "
             "network configuration"
         )
-
-
-def list_local_addresses(run: Runner = _run) -> list[ipaddress.IPv4Address | ipaddress.IPv6Address]:
-    links = parse_json(run(["ip", "-json", "address"]).stdout.encode() or b"[]")
-    return [ipaddress.ip_address(entry["local"]) for link in links for entry in link.get("addr_info") or []]

@@ -6,31 +6,31 @@
 
 from __future__ import annotations
 
-import json
 import typing as t
 
-from .._system.errors import HaError
-from .._system.files import read_bytes
+from .._records.store import Record
 from .._system.paths import RECEIPT, STATE_DIR
 from .._system.trusted_path import TrustedPath, join
 
 
 class Rollback(t.NamedTuple):
-    """The node ids of this host and of the single sequencer. Releases up to 1.3.0 recorded no coordinator."""
+    """The node ids of this host and of the single sequencer. Either may be unknown."""
 
     member: str | None = None
     coordinator: str | None = None
 
 
-def read_rollback(unit: str, state_dir: TrustedPath = STATE_DIR) -> Rollback:
-    """Return the last handover if that was a committed rollback.
+RECEIPT_RECORD: Record[dict[str, t.Any]] = Record(RECEIPT, dict)
 
-    Never raises: a damaged receipt must not make the host unreadable.
-    """
-    try:
-        receipt = json.loads(read_bytes(join(state_dir, unit, RECEIPT)) or b"{}")
-        if receipt["to"] == "single" and receipt["outcome"] == "committed":
-            return Rollback(*(str(receipt[key]) if receipt.get(key) else None for key in Rollback._fields))
-    except (HaError, LookupError, TypeError, ValueError):
-        pass
-    return Rollback()
+
+def read_receipt(state: TrustedPath) -> dict[str, t.Any]:
+    """Return the keys of a ``Receipt``. A damaged one has none, and must not make the host unreadable."""
+    return RECEIPT_RECORD.find(state) or {}
+
+
+def read_rollback(unit: str, state_dir: TrustedPath = STATE_DIR) -> Rollback:
+    """Return the last handover if that was a committed rollback."""
+    receipt = read_receipt(join(state_dir, unit))
+    if (receipt.get("to"), receipt.get("outcome")) != ("single", "committed"):
+        return Rollback()
+    return Rollback(*(str(receipt[key]) if receipt.get(key) else None for key in Rollback._fields))

@@ -9,22 +9,25 @@ start. So the node writes it in advance, in a namespace that no request can reac
 
 from __future__ import annotations
 
-import json
 import os
 import typing as t
 
 from .._node import raft_snapshots
 from .._node.raft_store import FILE_NAMES, LOG, holds_blocks
+from .._records.rebuild import REBUILD
+from .._records.store import Record
 from .._system import as_account, journal
 from .._system import files as _files
 from .._system.errors import HaError
 from .._system.paths import SEAL
 from .._system.service_account import service_account
 from .._system.trusted_path import TrustedPath, join
+from . import start_check
 from .isolated_node import write_membership
 from .mode import current
 
 if t.TYPE_CHECKING:
+    from .._types.status import StartRefusal
     from .member import Member
 
 
@@ -39,31 +42,40 @@ class SealState(t.NamedTuple):
     reason: str
 
 
+class Seal(t.NamedTuple):
+    """``owner``: the fields of the account that may read the log. ``files``: the checksum of each, as it was sealed."""
+
+    raft_dir: str
+    owner: t.Sequence[t.Any]
+    files: t.Mapping[str, str]
+    run: str = ""
+
+
+_SEAL = Record(SEAL, Seal)
+
+
 def record_path(state_dir: TrustedPath, unit: str) -> TrustedPath:
-    return join(state_dir, unit, SEAL)
+    return _SEAL.path(join(state_dir, unit))
 
 
 def sealed_state(state_dir: TrustedPath, unit: str, raft_dir: str) -> SealState:
     path = record_path(state_dir, unit)
-    content = _files.read_bytes(path)
-    if content is None:
+    if not os.path.exists(path):
         return SealState(
             False,
             f"{raft_dir} was never sealed ({path} is missing); seal it first (the migrate playbook does that: it "
             "writes the membership to the Raft log)",
         )
-    try:
-        record = json.loads(content)
-        files, owner = dict(record["files"]), as_account.Account(*record["owner"])
-    except (ValueError, KeyError, TypeError):
+    record = _SEAL.find(join(state_dir, unit))
+    if not record:
         return SealState(False, f"{path} is not readable; seal {raft_dir} again")
-    if record.get("raft_dir") != raft_dir:
-        return SealState(False, f"{path} is the seal of {record.get('raft_dir')}, not of {raft_dir}; seal it again")
+    if record.raft_dir != raft_dir:
+        return SealState(False, f"{path} is the seal of {record.raft_dir}, not of {raft_dir}; seal it again")
     try:
-        fingerprints = as_account.with_account(owner, raft_dir, _fingerprints)
+        fingerprints = as_account.with_account(as_account.Account(*record.owner), raft_dir, _fingerprints)
     except (OSError, HaError) as exc:
         return SealState(False, f"{raft_dir} cannot be read: {exc}; seal it again")
-    if not files or files != fingerprints:
+    if not record.files or record.files != fingerprints:
         return SealState(
             False,
             f"{raft_dir} has changed since it was sealed; seal it again (the migrate playbook does that: it writes the "
@@ -82,17 +94,21 @@ def highest_block(state_dir: TrustedPath, unit: str) -> raft_snapshots.Proof:
     return raft_snapshots.Proof(*as_account.with_account(*locate_log(state_dir, unit), raft_snapshots.highest_block))
 
 
+def find_start_refusal(state_dir: TrustedPath, unit: str) -> StartRefusal | None:
+    """Return why this member's unit would not start its node with the sealed Raft directory."""
+    owner, log = locate_log(state_dir, unit)
+    return start_check.find_refusal(unit, owner, os.path.dirname(log))
+
+
 def locate_log(state_dir: TrustedPath, unit: str) -> tuple[as_account.Account, str]:
     """Return the account that may read the Raft log, and the log's path."""
-    path = record_path(state_dir, unit)
-    try:
-        record = json.loads(_files.read_bytes(path) or b"")
-        return as_account.Account(*record["owner"]), os.path.join(record["raft_dir"], LOG)
-    except (ValueError, KeyError, TypeError) as exc:
+    record = _SEAL.find(join(state_dir, unit))
+    if not record:
         raise SealError(
-            f"{path}, which records the location of this member's Raft log, is missing or not readable, so the newest "
-            "block in that log is unknown"
-        ) from exc
+            f"{record_path(state_dir, unit)}, which records the location of this member's Raft log, is missing or not "
+            "readable, so the newest block in that log is unknown"
+        )
+    return as_account.Account(*record.owner), os.path.join(record.raft_dir, LOG)
 
 
 def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
@@ -118,11 +134,11 @@ def seal(member: Member, *, check: bool = False) -> tuple[bool, SealState]:
     wipe(member.raft_dir, account)
     as_account.make_dir(account, member.raft_dir, mode=0o700)
     write_membership(member, account, member.raft_dir)
+    start_check.accept_new_log(member.unit, account, member.raft_dir)
     files = as_account.with_account(account, member.raft_dir, _fingerprints)
     journal.append(member.journal, member.run, "sealed", {"raft_dir": member.raft_dir})
-    record = {"raft_dir": member.raft_dir, "run": member.run, "owner": account, "files": files}
-    path = record_path(member.state_dir, member.unit)
-    _files.write_atomic(path, (json.dumps(record, indent=1, sort_keys=True) + "\n").encode(), mode=0o600)
+    REBUILD.remove(member.state)
+    _SEAL.write(member.state, Seal(member.raft_dir, account, files, member.run))
     return True, sealed_state(member.state_dir, member.unit, member.raft_dir)
 
 

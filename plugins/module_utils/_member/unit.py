@@ -11,11 +11,12 @@ first, then the unit. If either is killed at any point, repeating the call compl
 from __future__ import annotations
 
 import base64
-import json
 import os
 import re
 import typing as t
+from collections.abc import Mapping, Sequence
 
+from .._records.store import Record
 from .._system import unit_file
 from .._system.as_account import with_rights_for
 from .._system.errors import HaError
@@ -25,6 +26,7 @@ from .._system.files import (
     needs_write,
     read_bytes,
     read_link,
+    read_text,
     remove_empty_dir,
     remove_files,
     switch_link,
@@ -41,12 +43,14 @@ from .mode import ORIGINAL
 from .unit_text import drop_in_texts, unit_text
 
 if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
-
     from .._system.process import Runner
     from .member import Member
 
 _T = t.TypeVar("_T")
+
+_SAVED_FILES: Record[dict[str, t.Any]] = Record(
+    _mode.ORIGINAL, dict, remedy="It records the original files to restore, so repair it before you continue"
+)
 
 
 class MemberUnitError(HaError):
@@ -158,7 +162,7 @@ def _foreign_drop_in_warnings(member: Member) -> list[str]:
     warnings = []
     for name in sorted(os.listdir(directory)) if os.path.isdir(directory) else []:
         if name.endswith(".conf") and name > DROP_IN:
-            text = (read_bytes(join(directory, name)) or b"").decode("utf-8", "replace")
+            text = read_text(join(directory, name))
             if re.search(r"^\s*Exec\w+\s*=", text, re.MULTILINE):
                 warnings.append(
                     f"{os.path.join(directory, name)} changes how {member.unit} is started, and overrides the "
@@ -204,7 +208,7 @@ def _save_original(member: Member) -> None:
         # For operators only: `remove` restores from the record.
         write_atomic(join(member.saved_dir, "evnode.yaml"), content, mode=0o600)
     # Written last: if it exists, everything above is complete.
-    write_atomic(record_path, (json.dumps(record, indent=1) + "\n").encode(), mode=0o600)
+    _SAVED_FILES.write(member.saved_dir, record)
 
 
 def _save_arguments(member: Member) -> None:
@@ -259,8 +263,8 @@ def remove(member: Member, *, active: bool, check: bool = False) -> Outcome:
     ``active`` is whether the unit is running. Raises MemberUnitError if that makes the removal unsafe.
     """
     record_path = join(member.saved_dir, ORIGINAL)
-    record = _read_record(record_path)
-    unit_before = (read_bytes(member.unit_path) or b"").decode("utf-8", "replace")
+    record = _SAVED_FILES.read(member.saved_dir)
+    unit_before = read_text(member.unit_path)
     unit_is_managed = unit_before.startswith(MARK)
     drop_ins = [path for path in drop_in_texts(member) if is_managed_unit(path)]
     yaml_is_managed = _is_linked(member)
@@ -292,7 +296,7 @@ def remove(member: Member, *, active: bool, check: bool = False) -> Outcome:
     if unit_is_managed:
         after = _text_for_diff(base64.b64decode((unit_saved or {}).get("content") or ""))
         diffs.append(_diff(member.unit_path, unit_before, after))
-    diffs += [_diff(path, (read_bytes(path) or b"").decode("utf-8", "replace"), "") for path in drop_ins]
+    diffs += [_diff(path, read_text(path), "") for path in drop_ins]
     needs_reload = unit_is_managed or bool(drop_ins)
     if check:
         return Outcome(True, needs_reload, diffs, [])
@@ -318,9 +322,8 @@ def _with_carried_settings(member: Member, saved: dict[str, t.Any] | None) -> di
         before = saved["content"]
     else:
         # The operator's file was a symlink, whose target is left unchanged, or did not exist.
-        try:
-            before = json.loads(read_bytes(join(member.state, ORIGINAL_CONFIG)) or b"")["yaml"]
-        except (ValueError, LookupError, TypeError):
+        before = Record(ORIGINAL_CONFIG, lambda fields: fields["yaml"]).find(member.state)
+        if before is None:
             return saved
     if base64.b64decode(before) == content:
         return saved
@@ -331,19 +334,6 @@ def _with_carried_settings(member: Member, saved: dict[str, t.Any] | None) -> di
     group = attributes["gid"] if attributes["uid"] == owner.uid else owner.gid
     text = base64.b64encode(content).decode()
     return {**attributes, "content": text, "mode": mode, "gid": group, "changed": os.stat(path).st_mtime_ns}
-
-
-def _read_record(path: TrustedPath) -> dict[str, t.Any] | None:
-    data = read_bytes(path)
-    if data is None:
-        return None
-    try:
-        parsed = json.loads(data)
-    except ValueError as exc:
-        raise MemberUnitError(
-            f"{path} is not JSON. It records the original files to restore, so repair it before you continue"
-        ) from exc
-    return t.cast("dict[str, t.Any]", parsed)
 
 
 def _with_yaml_rights(member: Member, action: t.Callable[[TrustedPath], _T]) -> _T:

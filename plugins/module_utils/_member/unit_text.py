@@ -16,21 +16,21 @@ import itertools
 import os
 import re
 import typing as t
+from collections.abc import Sequence
 
+from .._node.raft_timeouts import MAX_FIRST_ELECTION_S
 from .._system import unit_file
-from .._system.paths import DA_START, FIRST_DROP_IN, MARK, MAX_FIRST_ELECTION_S, RESTART_DELAY, RETURNS_LATE, fence_path
+from .._system.paths import DA_START, DELAY_COMMAND_NAME, FIRST_DROP_IN, MARK, RESTART_DELAY, fence_path
 from .._system.trust import CODE_LOADING
-from .._system.trusted_path import TrustedPath, join, with_suffix
+from .._system.trusted_path import TrustedPath, is_within, join, parent, with_suffix
 from .._system.unit_writer import Command, Units, Value, Verbatim, Words, unit
-from . import crash_loop
-from .guard_state import START_ALLOWED, START_REQUESTED, guard_directory
+from . import crash_loop, start_check
+from .guard_state import START_ALLOWED, START_REQUESTED, guard_directory, progress_path
 from .incomplete_copy import marker_path
 from .mode import link_path
 from .store import member_path
 
 if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from .member import Member
 
 Settings = list[tuple[str, Value]]
@@ -60,12 +60,12 @@ _RESET = (
 _DELAY_SCRIPT = (
     # Not the PATH of the unit, which the operator may have narrowed. /bin is for hosts with a split /usr.
     "export PATH=/usr/bin:/bin; "
-    "unit=$0 comment=$1 node_yaml=$2 fence_dir=$3 delay_file=$4 request=$5 response=$6 wait_for_guard=$7; "
+    "unit=$1 mode_link=$2 fence_dir=$3 delay_file=$4 request=$5 response=$6 wait_for_guard=$7; "
     'delay=$(cat "$delay_file" 2>/dev/null); '
     "case $delay in "
     "0) exit 0 ;; "
-    # Earlier versions wrote only a comment into evnode.yaml. 1: grep has read the file, and it has no such comment.
-    f'*[!0-9]*|"") grep -qsF "$comment" "$node_yaml"; test $? = 1 && exit 0; delay={MAX_FIRST_ELECTION_S} ;; '
+    '*[!0-9]*|"") case $(readlink "$mode_link") in single|follower) exit 0 ;; esac; '
+    f"delay={MAX_FIRST_ELECTION_S} ;; "
     "esac; "
     'test -d "$fence_dir" && test "$(systemctl show --property=NRestarts --value -- "$unit")" = 0 && exit 0; '
     'echo "The node starts when another member leads, in $delay s at the latest."; '
@@ -128,6 +128,7 @@ def drop_in_texts(member: Member, systemd_version: int | None = None) -> dict[Tr
                     *account,
                     ("ExecStart", ""),
                     _crash_loop_delay(member),
+                    _start_check(member),
                     *_node_service(member),
                     *_log_filter(systemd_version),
                 ],
@@ -151,6 +152,12 @@ def _common_unit(member: Member) -> Settings:
 def _crash_loop_delay(member: Member) -> tuple[str, Value]:
     """Only for the last drop-in, which every member has once. A repeated command would count each crash twice."""
     return "ExecStartPre", Command(crash_loop.delay_command(member.unit, link_path(member.config_dir, member.unit)))
+
+
+def _start_check(member: Member) -> tuple[str, Value]:
+    """Return the last command before the node. The operator's own commands may mount or change its data."""
+    command = start_check.build_command(member.unit, member.raft_dir, member.config_dir)
+    return "ExecStartPre", Command(command, arguments_from=unit_file.ARGUMENTS_VARIABLE)
 
 
 def _log_filter(systemd_version: int | None) -> Settings:
@@ -191,6 +198,7 @@ def _sequencer_drop_in(member: Member, settings: Sequence[tuple[str, str]], syst
                 *_replace_script_settings(member, settings),
                 _crash_loop_delay(member),
                 ("ExecStartPre", Command(_delay_command(member))),
+                _start_check(member),
                 ("TimeoutStartSec", "infinity"),
                 *_node_service(member),
                 *_log_filter(systemd_version),
@@ -217,10 +225,18 @@ def _delay_command(member: Member) -> list[str]:
     example, that account could take over a command that runs as root.
     """
     current = f"{member.config_dir}/{member.unit}/current"
-    files = [f"{current}/evnode.yaml", os.path.dirname(fence_path(member.unit)), f"{current}/{RESTART_DELAY}"]
+    files = [current, os.path.dirname(fence_path(member.unit)), f"{current}/{RESTART_DELAY}"]
     guard_files = [join(guard_directory(member.unit), name) for name in (START_REQUESTED, START_ALLOWED)]
-    # Discovery recognizes this command by the argument RETURNS_LATE, in the units of every release.
-    return ["/bin/sh", "-c", _DELAY_SCRIPT, member.service, RETURNS_LATE, *files, *guard_files, _WAIT_FOR_GUARD_SCRIPT]
+    return [
+        "/bin/sh",
+        "-c",
+        _DELAY_SCRIPT,
+        DELAY_COMMAND_NAME,
+        member.service,
+        *files,
+        *guard_files,
+        _WAIT_FOR_GUARD_SCRIPT,
+    ]
 
 
 def _operator_commands(settings: Sequence[tuple[str, str]]) -> Settings:
@@ -274,7 +290,8 @@ def _lift_restrictions(member: Member, settings: Sequence[tuple[str, str]]) -> S
             lines += [(name, ""), *((name, Verbatim(value)) for value in optional)]
     if restricted & _FILE_RESTRICTIONS:
         # "-": the directory is created later than the unit.
-        paths = [member.raft_dir, *([member_path(store)] if store else []), guard_directory(member.unit)]
+        guard_paths = [guard_directory(member.unit), parent(progress_path(member.unit))]
+        paths = [member.raft_dir, *([member_path(store)] if store else []), *guard_paths]
         lines.append(("BindPaths", Words(f"-{path}" for path in paths)))
     # For ExecStartPre=: systemctl uses a Unix socket.
     if "RestrictAddressFamilies" in restricted:
@@ -302,7 +319,8 @@ def _joiner_unit(member: Member) -> str:
                 ("After", Units(after)),
                 *_joiner_conditions(member),
             ],
-            "Service": _joiner_service(member),
+            # The first drop-in resets the check, and the last one repeats it.
+            "Service": [*_joiner_service(member), _start_check(member)],
             "Install": [("WantedBy", "multi-user.target")],
         },
         comments=[f"{MARK}: made from the unit of the sequencer. Changes here are overwritten; use a drop-in."],
@@ -348,19 +366,16 @@ def _hardening(member: Member) -> Settings:
     store = profile.get("db_path")
     stores = [store, member_path(str(store))] if store else []
     written_paths = [str(path) for path in (profile["home"], *stores, member.raft_dir) if path]
-    writable = [path for path in written_paths if _is_below(path, _READ_ONLY)]
+    writable = [path for path in written_paths if any(is_within(path, tree) for tree in _READ_ONLY)]
     if writable:
         # "-": the directory may be created later than the unit.
         lines.append(("ReadWritePaths", Words(f"-{path}" for path in dict.fromkeys(writable))))
     signer = (profile.get("signer") or {}).get("path")
     paths = [*written_paths, profile["binary"], profile.get("passphrase_file"), profile.get("jwt_file"), signer]
     values = [word.rpartition("=")[2] for word in profile.get("application_flags") or []]
-    if any(_is_below(str(path), _HOMES) for path in [*paths, *values, profile.get("working_directory")] if path):
+    used = [str(path) for path in [*paths, *values, profile.get("working_directory")] if path]
+    if any(is_within(path, home) for path in used for home in _HOMES):
         lines.append(("ProtectHome", "no"))
     else:
         lines.append(("ProtectHome", "yes"))
     return lines
-
-
-def _is_below(path: str, directories: Sequence[str]) -> bool:
-    return any(path == directory or path.startswith(directory + "/") for directory in directories)

@@ -11,13 +11,12 @@ import typing as t
 
 from .._node.client_flags import parse_flags
 from .._node.execution import ExecutionClient
-from .._system import files, journal, procfs, systemd, unit_writer
+from .._system import journal, procfs, systemd, unit_writer
 from .._system.as_account import user_entry
 from .._system.errors import HaError
 from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.service_names import UNWIND
-from .._system.trusted_path import join
 from .._system.wait import SYSTEM_CLOCK, Clock
 from . import client_sandbox, pause
 from .member import Client, Member
@@ -81,7 +80,7 @@ def _read_arguments(client: Client, run: Runner) -> list[str]:
     binary = procfs.executable(pid)
     if binary.is_deleted:
         raise HaError(f"the binary of {client.service} was replaced, so that unit needs a restart first")
-    name, *arguments = os.fsdecode(files.read_bytes(join(procfs.PROC, str(pid), "cmdline")) or b"")[:-1].split("\0")
+    name, *arguments = procfs.read_argv(pid, errors=procfs.EXACT) or [""]
     _require_unit_account(client, pid, run)  # last, because a process that is just starting may still drop root
     return [name if os.path.isabs(name) else binary.reported_path, *arguments]
 

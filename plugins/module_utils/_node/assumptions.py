@@ -7,10 +7,9 @@
 from __future__ import annotations
 
 import typing as t
+from collections.abc import Iterable
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterable
-
     from .._types.host_facts import BinaryReport
 
 MANUAL = "docs/reference/binary-test.md"

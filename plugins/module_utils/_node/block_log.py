@@ -15,7 +15,7 @@ from .._system.json_text import parse_json
 from .._system.masking import COLOUR
 from .._system.process import Runner
 from .._system.process import run as _run
-from .._system.systemd import show
+from .._system.systemd import query_journal, show
 from .rpc import NodeClient, RpcError
 
 HALTED = "full node halted successfully"
@@ -53,8 +53,7 @@ def median_production_s(unit: str, client: NodeClient, *, run: Runner = _run) ->
 
     It is measured from a block's timestamp to the log line that reports the block. Most of it is execution.
     """
-    options = ["--no-pager", "--quiet", "--all", "--output=short-unix", "--lines=200"]
-    result = run(["journalctl", *options, f"--unit={unit}.service"])
+    result = query_journal("--lines=200", f"--unit={unit}.service", output="short-unix", run=run)
     logged_at = {}
     for line in result.stdout.splitlines():
         match = _JOURNAL_LINE.match(line)
@@ -79,9 +78,9 @@ def block_source(unit: str, *, run: Runner = _run) -> str | None:
     invocation = show(f"{unit}.service", ["InvocationID"], run=run).get("InvocationID")
     if not invocation:
         return None
-    options = ["--no-pager", "--quiet", "--all", "--output=cat", "--lines=500"]
+    log = query_journal("--lines=500", f"_SYSTEMD_INVOCATION_ID={invocation}", run=run).stdout
     latest = None
-    for line in reversed(run(["journalctl", *options, f"_SYSTEMD_INVOCATION_ID={invocation}"]).stdout.split("\n")):
+    for line in reversed(log.split("\n")):
         if _P2P_FAILED in line:
             return "p2p_failed"
         match = _SOURCE.search(COLOUR.sub("", line)) if _SYNCED in line else None

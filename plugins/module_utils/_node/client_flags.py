@@ -11,7 +11,9 @@ import typing as t
 from collections.abc import Iterable
 
 JWT_FLAG = "authrpc.jwtsecret"
-COPIED_FLAGS = (JWT_FLAG, "chain", "override.genesis")
+CHAIN_FLAGS = ("chain", "override.genesis")
+"""With these, reth and geth read the chain's rules from a file at each start. Otherwise geth has them in its data."""
+COPIED_FLAGS = (JWT_FLAG, *CHAIN_FLAGS)
 """Flags that name files which new members also get. The value of ``--chain`` may be a network name instead."""
 SECRET_FILE_FLAGS = (JWT_FLAG, "nodekey", "p2p-secret-key", "password")
 REBUILD_BLOCK_FLAG = "engine.always-process-payload-attributes-on-canonical-head"
@@ -39,6 +41,10 @@ class Listener(t.NamedTuple):
     address: str
     port: str
     default: int
+
+    def port_in(self, flags: t.Mapping[str, str]) -> int:
+        text = flags.get(self.port, "")
+        return int(text) if text.isdigit() else self.default
 
 
 LISTENERS = (
@@ -87,3 +93,9 @@ def parse_flags(arguments: Iterable[str]) -> list[Flag]:
         else:
             flags.append(Flag("", word, [word]))
     return flags
+
+
+def find_chain_flag(arguments: Iterable[str]) -> Flag | None:
+    """Return the flag that names the chain file. None if there is none, or if it names a network or has the JSON."""
+    flags = [flag for flag in parse_flags(arguments) if flag.name in CHAIN_FLAGS]
+    return flags[-1] if flags and flags[-1].names_copied_file and "{" not in str(flags[-1].value) else None

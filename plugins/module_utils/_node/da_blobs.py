@@ -9,11 +9,12 @@ from __future__ import annotations
 import base64
 
 from . import da_client
+from .varint import read_varint
 
 _NO_BLOBS = "blob: not found"
 # Protobuf field numbers: of the header or data in its envelope, of the metadata in the data, and within those.
 _CONTENT, _METADATA = 1, 1
-_HEIGHT, _HEADER_CHAIN_ID, _DATA_CHAIN_ID = 2, 12, 1
+_HEIGHT, _TIME, _HEADER_CHAIN_ID, _DATA_CHAIN_ID = 2, 3, 12, 1
 _VARINT, _BYTES = 0, 2
 _MAX_FIELDS = 32
 
@@ -46,6 +47,12 @@ def header_height(blob: bytes, chain_id: str) -> int:
     return _height(blob, (_CONTENT,), _HEADER_CHAIN_ID, chain_id)
 
 
+def header_time_ns(blob: bytes) -> int:
+    """Return the timestamp of the header in a blob, 0 if it has none."""
+    time_ns = _fields_at(blob, (_CONTENT,)).get(_TIME)
+    return time_ns if isinstance(time_ns, int) else 0
+
+
 def data_height(blob: bytes, chain_id: str) -> int:
     """Return the height of the block whose transactions are in a blob, 0 if it has none of this chain."""
     return _height(blob, (_CONTENT, _METADATA), _DATA_CHAIN_ID, chain_id)
@@ -63,15 +70,20 @@ def _height(blob: bytes, path: tuple[int, ...], chain_id_field: int, chain_id: s
 
 def _parse(blob: bytes, path: tuple[int, ...], chain_id_field: int) -> tuple[bytes, int] | None:
     """Return the chain ID and the height in the message at ``path``, None if the blob has another format."""
+    fields = _fields_at(blob, path)
+    chain_id, height = fields.get(chain_id_field), fields.get(_HEIGHT)
+    return (chain_id, height) if isinstance(chain_id, bytes) and isinstance(height, int) else None
+
+
+def _fields_at(blob: bytes, path: tuple[int, ...]) -> dict[int, int | bytes]:
     try:
         fields = _fields(blob)
         for number in path:
             encoded = fields.get(number)
             fields = _fields(encoded) if isinstance(encoded, bytes) else {}
     except (IndexError, ValueError):
-        return None
-    chain_id, height = fields.get(chain_id_field), fields.get(_HEIGHT)
-    return (chain_id, height) if isinstance(chain_id, bytes) and isinstance(height, int) else None
+        return {}
+    return fields
 
 
 def _fields(message: bytes) -> dict[int, int | bytes]:
@@ -80,8 +92,8 @@ def _fields(message: bytes) -> dict[int, int | bytes]:
     for _field in range(_MAX_FIELDS):
         if offset >= len(message):
             break
-        tag, offset = _varint(message, offset)
-        value, offset = _varint(message, offset)
+        tag, offset = read_varint(message, offset)
+        value, offset = read_varint(message, offset)
         if tag & 7 == _BYTES:
             fields[tag >> 3], offset = message[offset : offset + value], offset + value
         elif tag & 7 == _VARINT:
@@ -89,12 +101,3 @@ def _fields(message: bytes) -> dict[int, int | bytes]:
         else:
             raise ValueError("a header has no field of this wire type")
     return fields
-
-
-def _varint(message: bytes, offset: int) -> tuple[int, int]:
-    value = 0
-    for index in range(10):
-        value |= (message[offset + index] & 0x7F) << 7 * index
-        if message[offset + index] < 0x80:
-            return value, offset + index + 1
-    raise ValueError("the number has more than 64 bits")

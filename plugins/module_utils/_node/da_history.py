@@ -22,6 +22,7 @@ from .rpc import NodeClient
 
 _HEAD_TOLERANCE = 5
 """In DA heights. A leader learns the height of its submission before its light node has that header."""
+_MAX_HEAD_AGE_S = 30  # that many DA heights take longer on Celestia
 _REQUEST_TIMEOUT_S = 5.0
 _DAY_S = 86400
 _MIN_PRUNED_AGE_S = 2 * _DAY_S  # Celestia keeps blobs for a week
@@ -40,6 +41,8 @@ def find_lost_history(node: NodeClient, settings: da_client.DaSettings) -> str |
 def _compare(node: NodeClient, settings: da_client.DaSettings, block: int, da_height: int) -> str | None:
     head = read_head(settings)
     if head + _HEAD_TOLERANCE < da_height:
+        if _is_stalled(settings):
+            return None
         return f"is at DA height {head}, but this member has already read DA height {da_height}"
     # A height in the future, or below the oldest header, is an error.
     blobs = read_blobs(settings, node.namespaces()["header"], da_height, timeout=_REQUEST_TIMEOUT_S)
@@ -52,11 +55,26 @@ def _compare(node: NodeClient, settings: da_client.DaSettings, block: int, da_he
     return f"no longer has block {block} at DA height {da_height}, where this member has read it"
 
 
+def _is_stalled(settings: da_client.DaSettings) -> bool:
+    """Return whether the head is old. A Celestia node without peers returns its last one, and still takes submissions.
+
+    A network that was reset has a recent head. local-da names no network here, and its head may be of any age.
+    """
+    with contextlib.suppress(*_READ_ERRORS):
+        header = da_client.call(settings, "header.NetworkHead", timeout=_REQUEST_TIMEOUT_S)["header"]
+        return bool(header["chain_id"]) and time.time() - _parse_time(header["time"]) > _MAX_HEAD_AGE_S
+    return False
+
+
+def _parse_time(text: str) -> float:
+    return datetime.datetime.fromisoformat(f"{text[:19]}+00:00").timestamp()
+
+
 def _may_be_pruned(settings: da_client.DaSettings, da_height: int, block_at: float) -> bool:
     """Return whether this is the original DA block, and old. A node that keeps only its header reports no blobs."""
     if time.time() - block_at < _MIN_PRUNED_AGE_S:
         return False
     with contextlib.suppress(*_READ_ERRORS):
         text = da_client.call(settings, "header.GetByHeight", da_height, timeout=_REQUEST_TIMEOUT_S)["header"]["time"]
-        return abs(datetime.datetime.fromisoformat(f"{text[:19]}+00:00").timestamp() - block_at) < _DAY_S
+        return abs(_parse_time(text) - block_at) < _DAY_S
     return False

@@ -12,6 +12,8 @@ import time
 import typing as t
 from collections.abc import Iterator
 
+from .._system.files import closing_fd
+
 _BLOCK_STORES = ("testapp", "evm-single", "standin")
 """The names that ev-node's own applications and the lab's stand-in give their block store."""
 _APPLICATION = "executor"
@@ -104,8 +106,5 @@ def _list_files(directory: str, depth: int, listed: dict[str, _Marker | None]) -
 
 
 def _flush_file(path: str) -> None:
-    fd = os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)
-    try:
+    with closing_fd(os.open(path, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK | os.O_CLOEXEC)) as fd:
         os.fdatasync(fd)
-    finally:
-        os.close(fd)

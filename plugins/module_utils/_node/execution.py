@@ -25,7 +25,7 @@ from .._system.socket_priority import LOCAL_SERVICE
 from .._system.trusted_path import join
 from .._system.unit_file import read_arguments_file
 from . import http_client
-from .flags import HIDDEN, execution_url
+from .flags import HIDDEN, execution_url, mask_client_url
 from .rpc import bare_hex
 
 # A height has 64 bits, a hash 256.
@@ -82,6 +82,22 @@ class ExecutionClient:
         """Return the height of the latest block, without the cost of listing its transactions."""
         return self._call_for_number("eth_blockNumber", "height")
 
+    def read_head(self) -> tuple[int, int]:
+        """Return the height and the timestamp of the latest block."""
+        block = self._call("eth_getBlockByNumber", ["latest", False])
+        try:
+            return int(block["number"], 16), int(block["timestamp"], 16)
+        except (KeyError, TypeError, ValueError):
+            raise ExecutionError(f"{self.url} did not return the number and timestamp of its latest block") from None
+
+    def list_scheduled_forks(self) -> list[int] | None:
+        """Return the times of the next and the last fork (EIP-7910), None if the client does not show them."""
+        try:
+            config = self._call("eth_config", [])
+            return [int(config[key]["activationTime"]) for key in ("next", "last") if config.get(key)]
+        except (RefusedError, AttributeError, KeyError, TypeError, ValueError):
+            return None
+
     def state_root(self, height: int) -> str | None:
         block = self._call("eth_getBlockByNumber", [hex(height), False])
         return bare_hex(block.get("stateRoot")) if isinstance(block, dict) else None
@@ -100,6 +116,14 @@ class ExecutionClient:
         if not isinstance(raw, str) or not re.fullmatch("0x[0-9a-fA-F]+", raw):
             raise ExecutionError(f"{self.url} has no transaction {transaction_hash}")
         return raw
+
+    def create_filter(self) -> str:
+        """Return the ID of a new block filter."""
+        return str(self._call("eth_newBlockFilter", []))
+
+    def remove_filter(self, filter_id: str) -> bool:
+        """Return whether the client had this filter."""
+        return self._call("eth_uninstallFilter", [filter_id]) is True
 
     def chain_id(self) -> int:
         return self._call_for_number("eth_chainId", "chain id")
@@ -151,6 +175,30 @@ class ExecutionClient:
             return False
         return True
 
+    def list_pending(self) -> set[str] | None:
+        """Return a text for each transaction that could be included now, None if the client does not show its pool."""
+        pending = self.list_all_pending()
+        return self.list_next_pending() if pending is None else pending
+
+    def list_next_pending(self) -> set[str] | None:
+        """Return the transactions that a leader would fetch now, None if the client is no ev-reth."""
+        try:
+            return set(self._call(POOL_METHOD, []) or ())
+        except RefusedError:
+            return None
+        except TypeError as exc:
+            raise ExecutionError(f"{self.url} returned its pool in an unknown format") from exc
+
+    def list_all_pending(self) -> set[str] | None:
+        """Return the sender and nonce of each pending transaction, None without the API ``txpool``."""
+        try:
+            pending = self._call("txpool_inspect", [])["pending"]
+            return {f"{sender} {nonce}" for sender, nonces in pending.items() for nonce in nonces}
+        except RefusedError:
+            return None
+        except (AttributeError, KeyError, TypeError) as exc:
+            raise ExecutionError(f"{self.url} returned its pool in an unknown format") from exc
+
     def version(self) -> str:
         return printable(str(self._call("web3_clientVersion", [])))
 
@@ -178,6 +226,11 @@ class ExecutionClient:
         return reply.get("result")
 
 
+def normalize_jwt_secret(secret: bytes) -> bytes:
+    """Return the hex digits of a secret, without the prefix and the whitespace that clients ignore."""
+    return secret.strip().lower().removeprefix(b"0x")
+
+
 def make_jwt(secret: str) -> str:
     """Return a fresh JWT for Engine API authentication. Clients accept it for one minute."""
 
@@ -199,7 +252,7 @@ def _find_unmasked_url(masked_url: str) -> str | None:
         path = join(CONFIG_DIR, *found.split("/")[-3:])
         with contextlib.suppress(HaError):
             url = execution_url(read_arguments_file((read_bytes(path) or b"").decode("utf-8", "surrogateescape")))
-            if url and http_client.mask_url(url) == masked_url:
+            if url and mask_client_url(url) == masked_url:
                 return url
     return None
 

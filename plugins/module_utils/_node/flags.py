@@ -46,6 +46,8 @@ LIST_FLAGS = frozenset({"da.signing_addresses"})
 _PREFIXES = ("evnode.", "rollkit.")
 # The userinfo part of a URL: a user name, a password or a token.
 _USERINFO = re.compile(r"(?<=://)[^/?#\s]+(?=@)")
+_PATH = re.compile(r"((?:http|ws)s?://[^/?#\s]+/)[^?#\s]+", re.IGNORECASE)
+_NOT_HOSTED = re.compile(r"\w+://([^/]*@)?(localhost|[\d.]+|\[[^/]+\])(:\d+)?/")
 _SETTING = re.compile(r"^\s*--evnode\.([a-z0-9_.]+)(?: ([a-z0-9]+)(?=\s\s|$))?", re.MULTILINE)
 _QUERY = re.compile(r"(?<=[?&])([^=?&#\s]+)=([^&#\s]+)")
 
@@ -160,7 +162,7 @@ def execution_client(flags: Sequence[str]) -> dict[str, str | None] | None:
         return None
 
     def value(name: str, default: str | None = None) -> str | None:
-        return mask_setting("", application_value(flags, [f"evm.{name}"])) or default
+        return mask_client_url(application_value(flags, [f"evm.{name}"]) or "") or default
 
     return {
         "eth_url": value("eth-url", "http://localhost:8545"),
@@ -175,7 +177,17 @@ def holds_secret(name: str, value: t.Any) -> bool:
     return is_secret(name) or _mask_urls(str(value)) != str(value)
 
 
+def mask_client_url(url: str) -> str:
+    """Keep the path at a numeric or local address: that client is no hosted one, and the services have to call it."""
+    return _mask_credentials(url) if _NOT_HOSTED.match(url) else _mask_urls(url)
+
+
 def _mask_urls(text: str) -> str:
+    """Mask the credentials of each URL, and its path, where hosted nodes have their token."""
+    return _PATH.sub(rf"\1{HIDDEN}", _mask_credentials(text))
+
+
+def _mask_credentials(text: str) -> str:
     """Mask the credentials in each URL, and query parameters that are named like a secret."""
     queried = _QUERY.sub(lambda pair: f"{pair[1]}={HIDDEN}" if is_secret(pair[1]) else pair[0], text)
     return _USERINFO.sub(HIDDEN, queried)

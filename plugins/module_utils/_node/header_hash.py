@@ -15,6 +15,8 @@ import hashlib
 import typing as t
 from collections.abc import Mapping
 
+from .varint import encode_varint
+
 _VERSION, _HEIGHT, _TIME, _CHAIN_ID = 1, 2, 3, 12
 _BLOCK_VERSION, _APP_VERSION = 1, 2
 _HASHES = {4: "lastHeaderHash", 6: "dataHash", 8: "appHash", 10: "proposerAddress", 11: "validatorHash"}
@@ -42,18 +44,8 @@ def has_unknown_fields(header: Mapping[str, t.Any]) -> bool:
 
 def _number_field(number: int, value: str | None) -> bytes:
     content = int(value or 0)
-    return _varint(number << 3) + _varint(content) if content else b""
+    return encode_varint(number << 3) + encode_varint(content) if content else b""
 
 
 def _bytes_field(number: int, value: bytes, *, keep_empty: bool = False) -> bytes:
-    return _varint(number << 3 | 2) + _varint(len(value)) + value if value or keep_empty else b""
-
-
-def _varint(value: int) -> bytes:
-    if value < 0:
-        raise ValueError(f"A block header contains the negative number {value}")
-    encoded = b""
-    while value > 0x7F:
-        encoded += bytes([value & 0x7F | 0x80])
-        value >>= 7
-    return encoded + bytes([value])
+    return encode_varint(number << 3 | 2) + encode_varint(len(value)) + value if value or keep_empty else b""

@@ -10,10 +10,31 @@ hosts may share.
 
 from __future__ import annotations
 
+import ipaddress
 import re
 from collections.abc import Iterator, Sequence
 
 _CLIENT_URLS = ("--evm.eth-url", "--evm.engine-url")
+
+
+def wildcard_for(address: str) -> str:
+    """Return the address that stands for all addresses with the IP version of this one."""
+    return "::" if ":" in address else "0.0.0.0"
+
+
+def is_wildcard(host: str) -> bool:
+    try:
+        return ipaddress.ip_address(host).is_unspecified
+    except ValueError:
+        return False
+
+
+def listens_at(host: str, address: str) -> bool:
+    """Return whether a listener on ``host`` serves an address. A wildcard stands for its own IP version only."""
+    try:
+        return ipaddress.ip_address(host) in map(ipaddress.ip_address, (address, wildcard_for(address)))
+    except ValueError:
+        return False
 
 
 def contains_address(text: str, address: str) -> bool:

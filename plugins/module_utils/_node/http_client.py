@@ -137,12 +137,21 @@ def request(
         raise HttpError("bad_answer", url, printable(str(exc) or repr(exc))) from exc
 
 
-def exchange(host: str, port: int, message: bytes, *, timeout: float, max_bytes: int) -> bytes:
-    """Send an HTTP/1.0 request, and return the unparsed start of its reply. Raise OSError."""
+def exchange(
+    host: str,
+    port: int,
+    message: bytes,
+    *,
+    timeout: float,
+    max_bytes: int,
+    priority: int = 0,
+    is_enough: Callable[[bytes], bool] = lambda _reply: False,
+) -> bytes:
+    """Send a raw request, and return the unparsed start of its reply. Raise OSError."""
     deadline, reply = time.monotonic() + timeout, b""
-    with _connect(host, port, deadline) as sock:
+    with _connect(host, port, deadline, priority) as sock:
         sock.sendall(message)
-        while len(reply) < max_bytes:
+        while len(reply) < max_bytes and not is_enough(reply):
             sock.settimeout(_remaining_s(deadline))
             chunk = sock.recv(max_bytes - len(reply))
             if not chunk:

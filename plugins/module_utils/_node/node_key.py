@@ -8,14 +8,12 @@ from __future__ import annotations
 
 import os
 import typing as t
+from contextlib import AbstractContextManager
 
 from .._system.as_account import read_file, with_account, write_file
 from .._system.as_user import UserRunner, run_as, temporary_home
 from .._system.service_account import service_account
 from .peer_id import NodeKeyError, peer_id_in, peer_id_of_key
-
-if t.TYPE_CHECKING:
-    from contextlib import AbstractContextManager
 
 _KEY = os.path.join("config", "node_key.json")
 

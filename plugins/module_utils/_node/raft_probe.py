@@ -6,15 +6,19 @@
 
 A hashicorp/raft request is one byte for the message type, then a msgpack map. The response is an error string and a
 map. The protocol has no authentication: a response shows that some process is listening, but not which one.
+
+One loop responds to all these requests, and also writes the Raft log. So a response waits for the member's flushes, and
+only ``check_running`` tells a slow member from a dead one.
 """
 
 from __future__ import annotations
 
+import contextlib
 import socket
 import struct
 import time
 import typing as t
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from .._system.errors import HaError, printable
 from .._system.host_port import host_of, port_number
@@ -32,6 +36,10 @@ class RaftProbeError(HaError):
 
 class RaftPortClosedError(RaftProbeError):
     """Nothing listens on the port."""
+
+
+class RaftTimeoutError(RaftProbeError):
+    """The member has not responded in time. It may only be waiting for its disk."""
 
 
 class RaftMember(t.NamedTuple):
@@ -58,6 +66,25 @@ def query_member(address: str, *, asker: str = "", asker_address: str = "", time
             f"The response from {address} has no id, term or last index. Check that a Raft member listens there"
         )
     return RaftMember(*(response[name] for name in field_types))
+
+
+def find_member(address: str, timeout: float = 1.0) -> RaftMember | None:
+    try:
+        return query_member(address, timeout=timeout)
+    except RaftProbeError:
+        return None
+
+
+def check_running(address: str, *, timeout: float = 1.0) -> None:
+    """Raise RaftProbeError unless the process at ``address`` is running, however slow its disk is.
+
+    Raft closes a connection that ends without a request, and logs nothing. The kernel accepts connections for a frozen
+    process too, but does not close them.
+    """
+    deadline = time.monotonic() + timeout
+    with _connect(address, timeout) as sock:
+        sock.shutdown(socket.SHUT_WR)
+        _receive_until(sock, 1, deadline)
 
 
 def trigger_election(address: str, *, timeout: float = 1.0, has_log: bool = False) -> None:
@@ -108,24 +135,19 @@ def has_no_leader(address: str, node_id: str, *, timeout: float = 1.0) -> bool:
 
 
 def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float) -> dict[str, t.Any]:
-    socket_address = (host_of(address), port_number(address))
     deadline = time.monotonic() + timeout
 
     def receive(count: int) -> bytes:
         received = b""
         while len(received) < count:
-            remaining = deadline - time.monotonic()
-            if remaining <= 0:
-                raise socket.timeout
-            sock.settimeout(remaining)
-            chunk = sock.recv(count - len(received))
+            chunk = _receive_until(sock, count - len(received), deadline)
             if not chunk:
                 raise RaftProbeError(f"{address} closed the connection without a Raft answer")
             received += chunk
         return received
 
     try:
-        with socket.create_connection(socket_address, timeout=timeout) as sock:
+        with _connect(address, timeout) as sock:
             sock.sendall(encode_message(kind, fields))
             error = _read_value(receive)
             if error:
@@ -136,8 +158,24 @@ def _call(address: str, kind: int, fields: dict[str, str | int], timeout: float)
             return {str(_read_value(receive)): _read_value(receive) for _field in range(count & 0x0F)}
     except ValueError:
         raise RaftProbeError(f"{address} answered with something that is not Raft") from None
+
+
+def _receive_until(sock: socket.socket, max_bytes: int, deadline: float) -> bytes:
+    remaining = deadline - time.monotonic()
+    if remaining <= 0:
+        raise socket.timeout
+    sock.settimeout(remaining)
+    return sock.recv(max_bytes)
+
+
+@contextlib.contextmanager
+def _connect(address: str, timeout: float) -> Iterator[socket.socket]:
+    """Open a connection, and raise its errors as RaftProbeError."""
+    try:
+        with socket.create_connection((host_of(address), port_number(address)), timeout=timeout) as sock:
+            yield sock
     except socket.timeout as exc:
-        raise RaftProbeError(f"{address} gave no Raft answer within {timeout:g} s") from exc
+        raise RaftTimeoutError(f"{address} gave no Raft answer within {timeout:g} s") from exc
     except OSError as exc:
         error_type = RaftPortClosedError if isinstance(exc, ConnectionRefusedError) else RaftProbeError
         raise error_type(f"{address} cannot be reached: {exc.strerror or exc}") from exc

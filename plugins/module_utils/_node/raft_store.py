@@ -18,12 +18,15 @@ import typing as t
 from collections.abc import Container, Iterator
 
 from .._system.errors import HaError
-from .._system.files import FileError, open_regular
+from .._system.files import FileError, closing_fd, open_regular
 from .._system.trusted_path import TrustedPath, join, parent
+from .varint import read_varint
 
 LOG = "raft-log.db"
 STABLE = "raft-stable.db"
-FILE_NAMES = frozenset({LOG, STABLE, "snapshots"})
+LOG_ID = "evnode-log-id"
+"""Not Raft's own: the start check tells a member's new log from its earlier one by this file."""
+FILE_NAMES = frozenset({LOG, STABLE, "snapshots", LOG_ID})
 _MAGIC = 0xED0CDAED
 _PAGE = struct.Struct("<QHHI")
 _META = struct.Struct("<IIIIQQQQQ")
@@ -206,15 +209,12 @@ def read_change_marker(path: TrustedPath) -> tuple[int, bytes] | None:
 
     This is for frequent polling with the node's own privileges, and validates nothing.
     """
-    with contextlib.suppress(OSError, struct.error):
-        fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY)
-        try:
-            first = os.pread(fd, _PAGE.size + _META.size, 0)
-            magic, _version, size = _META.unpack_from(first, _PAGE.size)[:3]
-            if magic == _MAGIC:
-                return os.fstat(fd).st_ino, first + os.pread(fd, len(first), size)
-        finally:
-            os.close(fd)
+    flags = os.O_RDONLY | os.O_NONBLOCK | os.O_NOCTTY
+    with contextlib.suppress(OSError, struct.error), closing_fd(os.open(path, flags)) as fd:
+        first = os.pread(fd, _PAGE.size + _META.size, 0)
+        magic, _version, size = _META.unpack_from(first, _PAGE.size)[:3]
+        if magic == _MAGIC:
+            return os.fstat(fd).st_ino, first + os.pread(fd, len(first), size)
     return None
 
 
@@ -238,17 +238,13 @@ def parse_block_height(data: bytes, start: int = 0) -> int | None:
     match = _BLOCK.match(data, start)
     if not match:
         return None
-    return int(match["json"]) if match["json"] else _varint(match["varint"])
+    return int(match["json"]) if match["json"] else read_varint(match["varint"])[0]
 
 
 def _parse_time_ns(entry: bytes) -> int:
     """Return the time of a block, 0 for one in an old version's JSON."""
     match = _TIME.search(entry)
-    return _varint(match[1]) if match else 0
-
-
-def _varint(data: bytes) -> int:
-    return sum((byte & 0x7F) << 7 * index for index, byte in enumerate(data))
+    return read_varint(match[1])[0] if match else 0
 
 
 def snapshots(raft_dir: str) -> list[str]:

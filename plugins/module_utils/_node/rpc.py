@@ -16,16 +16,14 @@ import math
 import re
 import socket
 import typing as t
+from collections.abc import Callable
 
 from .._system.errors import HaError, printable
 from .._system.host_port import join_address, split_address
 from .._system.json_text import parse_json
 from . import http_client
 
-if t.TYPE_CHECKING:
-    from collections.abc import Callable
-
-    Method = t.TypeVar("Method", bound=Callable[..., t.Any])
+Method = t.TypeVar("Method", bound=Callable[..., t.Any])
 
 _STORE = "/evnode.v1.StoreService/"
 _P2P = "/evnode.v1.P2PService/"
@@ -262,3 +260,10 @@ def hash_text(value: str | None) -> str | None:
         return bytes.fromhex(value).hex()
     except ValueError:
         return to_hex(value)
+
+
+def is_leader(node: NodeClient) -> bool:
+    try:
+        return bool((node.raft_node() or {}).get("is_leader"))
+    except RpcError:
+        return False

@@ -11,17 +11,13 @@ import binascii
 import hashlib
 import os
 import typing as t
+from contextlib import AbstractContextManager
 
-from .._system.as_account import account, as_account, read_file
+from .._system.as_account import Account, account, as_account, read_file
 from .._system.as_user import UserRunner, run_as, temporary_home
 from .._system.errors import HaError
 from .._system.json_text import parse_json
 from .._system.service_account import service_account
-
-if t.TYPE_CHECKING:
-    from contextlib import AbstractContextManager
-
-    from .._system.as_account import Account
 
 
 class SignerError(HaError):

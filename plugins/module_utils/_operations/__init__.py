@@ -2,4 +2,4 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Operations on one member: the states of the module ``member``, and secret rotation."""
+"""Operations on one member: the states of the ``member`` modules, and secret rotation."""

@@ -45,9 +45,7 @@ def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_u
     """Copy a file with the rights of the account that runs it, and return the copy."""
 
     def write(fd: int) -> None:
-        found = with_account(
-            account, path, lambda own: _copy(own, fd, MAX_BINARY_BYTES), limit=_COPY_TIMEOUT_S, stream=fd
-        )
+        found = copy_binary(path, account, fd)
         if found != sha256:
             raise ExportError(
                 f"{path} was replaced during this run: its SHA-256 is {found} instead of {sha256}. Run the playbook "
@@ -57,16 +55,24 @@ def export_file(path: str, account: Account, sha256: str, *, unit: str, reader_u
     return _export(path, write, unit, reader_uid)
 
 
+def copy_binary(path: str, account: Account, fd: int) -> str:
+    """Copy a binary to a descriptor with the rights of the account that runs it, and return its SHA-256."""
+    return with_account(account, path, lambda own: _copy(own, fd, MAX_BINARY_BYTES), limit=_COPY_TIMEOUT_S, stream=fd)
+
+
 def export_directory(path: str, *, unit: str, reader_uid: int) -> Export:
     """Archive a directory that only root can change, and return the archive."""
-    return _export(path, lambda fd: _archive(_require_root_only(path), fd), unit, reader_uid)
+    return _export(path, lambda fd: write_archive(path, fd), unit, reader_uid)
 
 
-def _archive(directory: TrustedPath, fd: int) -> None:
-    def check(member: tarfile.TarInfo) -> tarfile.TarInfo:
+def write_archive(path: str, fd: int, is_skipped: t.Callable[[tarfile.TarInfo], bool] = lambda _member: False) -> None:
+    """Write a directory that only root can change to a descriptor, as a tar archive."""
+    directory = _require_root_only(path)
+
+    def check(member: tarfile.TarInfo) -> tarfile.TarInfo | None:
         if member.isdir():  # called before tarfile lists the directory
             _require_root_only(os.path.join(directory, member.name))
-        return member
+        return None if is_skipped(member) else member
 
     with open(fd, "wb", closefd=False) as stream, tarfile.open(fileobj=stream, mode="w|") as archive:
         archive.add(os.path.join(directory, "."), ".", filter=check)
@@ -103,21 +109,26 @@ def _create(path: TrustedPath) -> int:
 
 def install(path: str, account: Account | None, sha256: str, *, unit: str) -> None:
     """Move an upload to its path: the binary of an account, or an archive without one."""
-    _require_plain_path(path)
     upload = upload_path(unit)
     try:
-        with open_regular(upload) as file:
-            content = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if os.path.getsize(upload) else b""
-        if hashlib.sha256(content).hexdigest() != sha256:
-            raise ExportError(f"The copy of {path} was changed on its way to this host. Run the playbook again.")
-        if account and account.uid != 0 and exposure(os.path.dirname(path), account):
-            # In the account's home. The forked child inherits the mapping.
-            with_account(account, path, lambda own: write_atomic(own, content, mode=0o755), limit=_COPY_TIMEOUT_S)
-        else:
-            directory, name = os.path.split(path)
-            write_atomic(join(require_trusted(directory), name), content, mode=0o755 if account else 0o600)
+        install_copy(upload, path, account, sha256)
     finally:
         remove_files([upload])
+
+
+def install_copy(source: TrustedPath, path: str, account: Account | None, sha256: str) -> None:
+    """Like ``install``, from a file that stays."""
+    _require_plain_path(path)
+    with open_regular(source) as file:
+        content = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if os.path.getsize(source) else b""
+    if hashlib.sha256(content).hexdigest() != sha256:
+        raise ExportError(f"The copy of {path} was changed on its way to this host. Run the playbook again.")
+    if account and account.uid != 0 and exposure(os.path.dirname(path), account):
+        # In the account's home. The forked child inherits the mapping.
+        with_account(account, path, lambda own: write_atomic(own, content, mode=0o755), limit=_COPY_TIMEOUT_S)
+    else:
+        directory, name = os.path.split(path)
+        write_atomic(join(require_trusted(directory), name), content, mode=0o755 if account else 0o600)
 
 
 def remove_exports(unit: str) -> list[TrustedPath]:

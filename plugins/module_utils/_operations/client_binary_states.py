@@ -12,20 +12,22 @@ from .._system.errors import HaError
 from .state_module import State, StateResult
 
 
-def compare_client(member: Member, _check: bool) -> StateResult:
+def compare_client(member: Member, _check: bool, *, client_sha256: str) -> StateResult:
     """Return what the member has of the new binary, or the ``reason`` why its binary cannot be replaced."""
     try:
-        return StateResult([], returned={"client_binaries": upgrade.read_binaries(member), "reason": None})
+        return StateResult(
+            [], returned={"client_binaries": upgrade.read_binaries(member, client_sha256), "reason": None}
+        )
     except HaError as exc:
         return StateResult([], returned={"client_binaries": None, "reason": exc.message})
 
 
-def install_client(member: Member, check: bool) -> StateResult:
+def install_client(member: Member, check: bool, *, client_sha256: str) -> StateResult:
     """Replace the binary of a client whose data is about to be replaced. It is not restarted.
 
     A binary that does not run here is only a warning: hosts may need different builds of one release.
     """
-    planned = upgrade.plan_upgrade(member)
+    planned = upgrade.plan_upgrade(member, client_sha256)
     if not planned or not planned.is_due:
         return StateResult([])
     if not check:
@@ -40,9 +42,9 @@ def install_client(member: Member, check: bool) -> StateResult:
     return StateResult([f"replace {planned.path}"])
 
 
-def complete_client_upgrade(member: Member, check: bool) -> StateResult:
+def complete_client_upgrade(member: Member, check: bool, *, client_sha256: str) -> StateResult:
     """Delete the client's previous binaries if it has the new one."""
-    planned = upgrade.plan_upgrade(member)
+    planned = upgrade.plan_upgrade(member, client_sha256)
     if not planned or planned.is_due:
         return StateResult([])
     if not check:

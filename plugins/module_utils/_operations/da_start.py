@@ -9,9 +9,9 @@ from __future__ import annotations
 import contextlib
 import typing as t
 
+from .._da.da_config import read_da_settings, read_proxy_variables
+from .._da.da_start import read_start_height, write_start_height
 from .._facts.da import request_unprivileged
-from .._member.da_config import read_da_settings, read_proxy_variables
-from .._member.da_start import read_start_height, write_start_height
 from .._node.da_position import find_start_height
 from .._node.rpc import NodeClient
 from .._system.errors import HaError

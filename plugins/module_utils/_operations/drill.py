@@ -12,6 +12,7 @@ import typing as t
 from .._system import systemd
 from .._system.nftables import table_name
 from .._system.process import run as _run
+from .._system.service_names import DRAIN, service_unit
 from .._system.systemd import UnitError, run_after
 
 if t.TYPE_CHECKING:
@@ -41,6 +42,7 @@ def inject(member: Member, kind: str, *, run: Runner = _run) -> None:
         f"evnode-drill-{member.unit}", _FAULT_DURATION_S, ["/bin/sh", "-c", recovery_script(member.unit)], run=run
     )
     if kind == "stopped":
+        systemd.stop(service_unit(DRAIN, member.unit), run=run)  # a fault has no drain
         systemd.stop(service, run=run)
     elif kind == "cut off":
         done = run(["nft", "-f", "-"], stdin=_isolation_rules(member))

@@ -9,14 +9,16 @@ from __future__ import annotations
 import contextlib
 
 from .._member.member import Member
+from .._system.errors import HaError
 from . import raft_accounts, raft_firewall
+from .raft_firewall import Addresses
 from .raft_port import RaftPort
 from .state_module import State, StateResult
 
 
 def read_firewall(member: Member, check: bool) -> StateResult:
     """Return this member's source addresses, and the addresses that its Raft firewall accepts."""
-    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
+    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member, {})
     rules = raft_firewall.installed_rules(port)
     accepted = rules.members if rules and rules.port == me.port and not rules.joining else ()
     return StateResult(
@@ -33,25 +35,27 @@ def read_firewall(member: Member, check: bool) -> StateResult:
 def start_test_connections(member: Member, check: bool) -> StateResult:
     """Keep connecting to the other members' Raft ports, so that they see this member's source address."""
     if not check:
-        raft_firewall.start_test_connections(_raft_port_of(member), raft_firewall.peers_of(member)[1])
+        raft_firewall.start_test_connections(_raft_port_of(member), raft_firewall.peers_of(member, {})[1])
     return read_firewall(member, check)
 
 
-def close_raft_port(member: Member, check: bool) -> StateResult:
+def close_raft_port(member: Member, check: bool, *, addresses: Addresses, must_restrict: bool) -> StateResult:
     """Restrict the Raft port to the other members, which must be running their test connections."""
-    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
+    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member, addresses)
     has_cluster = raft_firewall.is_member(port)
     with contextlib.nullcontext() if has_cluster or check else raft_firewall.listen_in_place_of_node(me):
         changes, warning = raft_firewall.close_port(port, me, peers, check=check, has_cluster=has_cluster)
+        if warning and must_restrict and not check:
+            raise HaError(warning)
         if not warning:
             more, warning = raft_firewall.restrict_accounts(port, me, check=check, has_cluster=has_cluster)
             changes = [*changes, *more]
     return StateResult(changes, returned={"is_restricted": not warning}, warnings=[warning] if warning else [])
 
 
-def admit_new_members(member: Member, check: bool) -> StateResult:
+def admit_new_members(member: Member, check: bool, *, addresses: Addresses) -> StateResult:
     """Allow hosts that are about to become members in the Raft firewall."""
-    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member)
+    port, (me, peers) = _raft_port_of(member), raft_firewall.peers_of(member, addresses)
     changes = raft_firewall.admit(port, peers, check=check)
     if not changes or not raft_accounts.is_installed(port):
         return StateResult(changes)

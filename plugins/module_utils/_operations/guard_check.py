@@ -33,16 +33,18 @@ class GuardError(HaError):
     """The guard could not prevent double-signing with the new binary."""
 
 
-def require_working_guard(member: Member, node: NodeClient, run: Runner, clock: Clock) -> list[str]:
+def require_working_guard(
+    member: Member, node: NodeClient, run: Runner, clock: Clock, *, has_run: bool, allow_unguarded: bool, timeout: float
+) -> list[str]:
     """Raise GuardError, or return a warning if the guard was not checked.
 
     A follower's log has what the leader wrote, so the new binary is fully checked only once it leads.
     """
-    if member.has_run:
+    if has_run:
         return []  # the entries of a failed upgrade stay in the log, and must not prevent its undoing
-    if skip_reason := _find_skip_reason(member, run):
+    if skip_reason := _find_skip_reason(member, allow_unguarded, run):
         return [f"It was not checked whether the guard can read the Raft log of the new binary: {skip_reason}."]
-    if problem := _wait_for_guard(member, node, clock):
+    if problem := _wait_for_guard(member, node, timeout, clock):
         failure = "cannot read the Raft log"
     elif problem := guard_state.find_early_block(guard_state.guard_directory(member.unit)):
         failure = "has no time to check a new leader"
@@ -61,9 +63,9 @@ def is_guard_blind(unit: str) -> bool:
     return True
 
 
-def _find_skip_reason(member: Member, run: Runner) -> str | None:
+def _find_skip_reason(member: Member, allow_unguarded: bool, run: Runner) -> str | None:
     """Return why the guard is not checked, or None if it is."""
-    if member.allow_unguarded:
+    if allow_unguarded:
         return "evnode_allow_unguarded is set"
     service, directory = service_unit(GUARD, member.unit), guard_state.guard_directory(member.unit)
     if systemd.active_state(service, run=run) != "active":
@@ -73,7 +75,7 @@ def _find_skip_reason(member: Member, run: Runner) -> str | None:
     return None
 
 
-def _wait_for_guard(member: Member, node: NodeClient, clock: Clock) -> str | None:
+def _wait_for_guard(member: Member, node: NodeClient, timeout: float, clock: Clock) -> str | None:
     """Wait until the guard has read a new block in the node's Raft log. After a timeout, return what is wrong."""
     directory = guard_state.guard_directory(member.unit)
     first: int | None = None
@@ -93,5 +95,5 @@ def _wait_for_guard(member: Member, node: NodeClient, clock: Clock) -> str | Non
             return f"the last block that it has read there is {logged}, and the node is at height {height}"
         return None
 
-    result = wait_until(find_problem, lambda problem: not problem, timeout=member.timeout, interval=0.1, clock=clock)
+    result = wait_until(find_problem, lambda problem: not problem, timeout=timeout, interval=0.1, clock=clock)
     return t.cast("str | None", result.last)

@@ -10,17 +10,17 @@ import contextlib
 import os
 import typing as t
 
+from .._da.da_start import read_start_height, write_start_height
+from .._drain.drain import begin_drain, end_drain, plan_drain
 from .._facts.status import StatusQuery, find_addresses
 from .._member import binary_history, binary_upgrade, guard_state, halt, pause, seal
-from .._member.client_peers import read_peers
-from .._member.da_start import read_start_height, write_start_height
-from .._member.drain import begin_drain, end_drain, plan_drain
 from .._member.maintenance import block_start
 from .._member.member import Member
 from .._node.da_client import DaSettings
 from .._node.da_position import find_start_height
 from .._node.raft_probe import query_member
 from .._node.rpc import NodeClient
+from .._proxy.client_peers import read_peers
 from .._system import files, systemd
 from .._system.as_user import AsUserError, run_as, temporary_home
 from .._system.errors import HaError
@@ -146,9 +146,9 @@ def _update_record(member: Member, wanted: Halt, check: bool) -> bool:
     return is_changed
 
 
-def upgrade(member: Member, check: bool) -> bool:
+def upgrade(member: Member, program: str | None, sha256: str, check: bool) -> bool:
     """Install the new binary. The previous one stays beside it, until ``keep_upgrade``."""
-    planned = binary_upgrade.plan_upgrade(member)
+    planned = binary_upgrade.plan_upgrade(member, program, sha256)
     if not planned or not planned.is_due:
         return False
     if not check:
@@ -173,8 +173,8 @@ def _require_node(member: Member, binary: str) -> None:
         )
 
 
-def keep_upgrade(member: Member, check: bool) -> bool:
-    planned = binary_upgrade.plan_upgrade(member)
+def keep_upgrade(member: Member, program: str | None, sha256: str, check: bool) -> bool:
+    planned = binary_upgrade.plan_upgrade(member, program, sha256)
     if planned and not planned.is_due and not check:
         planned.keep()
         binary_history.record_running(member)

@@ -12,12 +12,13 @@ import os
 import typing as t
 from pathlib import Path
 
-from .._facts.protections import store_link_problem_path
+from .._facts.protections import STORE_LINK_PROBLEM
 from .._handover.settings import busy
 from .._member import file_pair
 from .._member.incomplete_copy import CLEANUP, list_directories
 from .._member.member import Member
 from .._member.mode import restart_reason
+from .._node.execution import normalize_jwt_secret
 from .._node.rpc import NodeClient
 from .._system import tools
 from .._system.as_account import read_file
@@ -27,7 +28,8 @@ from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._types.mode import Mode
-from . import rotate_jwt, rotate_passphrase
+from .._upgrade.formats import FORMAT, read_format
+from . import rotate_passphrase
 
 
 def read_checksums(member: Member, run_key: bytes) -> dict[str, t.Any]:
@@ -37,7 +39,7 @@ def read_checksums(member: Member, run_key: bytes) -> dict[str, t.Any]:
     has_key = bool(passphrase_file) and profile["signer"]["type"] == "file"
     passphrase = read_file(account, passphrase_file) if passphrase_file and has_key else None
     jwt = read_file(account, jwt_file) if jwt_file else None
-    secrets = {"passphrase": (passphrase or b"").strip(), "jwt": rotate_jwt.normalize(jwt or b"")}
+    secrets = {"passphrase": (passphrase or b"").strip(), "jwt": normalize_jwt_secret(jwt or b"")}
     return {
         "checksums": {name: hmac.new(run_key, value, hashlib.sha256).hexdigest() for name, value in secrets.items()},
         "interrupted": has_key and file_pair.is_interrupted(rotate_passphrase.pair_paths(member), account),
@@ -49,11 +51,12 @@ def find_leftovers(member: Member, *, run: Runner = _run) -> list[str]:
     closed_ports = ["nft", "list", "table", "inet", intake_table(member.unit)]
     found = {
         "a run lock": os.path.exists(lock_path(member.unit, member.run_dir)),
+        "an upgrade of the records": read_format(member.unit) < FORMAT,
         "a handover": busy(member.state),
         "a fence": os.path.exists(fence_path(member.unit, member.run_dir)),
         "a copy": list_directories(member.state) or any(Path(member.state).glob(f"*{CLEANUP}")),
         "closed client ports": tools.find("nft") and run(closed_ports).rc == 0,
-        "a missing store link": os.path.exists(store_link_problem_path(member.unit, member.state_dir)),
+        "a missing store link": os.path.exists(STORE_LINK_PROBLEM.path(member.state)),
     }
     return [leftover for leftover, is_there in found.items() if is_there]
 

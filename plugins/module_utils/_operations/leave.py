@@ -12,6 +12,7 @@ import typing as t
 from .._handover import launch
 from .._member import mode
 from .._member.seal import record_path, wipe
+from .._records.rebuild import REBUILD
 from .._system import files, journal, systemd
 from .._system.as_account import as_account, rights_in
 from .._system.process import run as _run
@@ -43,14 +44,11 @@ def leave(member: Member, *, check: bool = False, run: Runner = _run) -> list[st
         if not check:
             files.remove_files([seal])
     owner = service_account(member.profile, may_be_missing=True)
-    if as_account(rights_in(member.raft_dir, owner), lambda: _has_files(member.raft_dir)):
+    if as_account(rights_in(member.raft_dir, owner), lambda: files.has_entries(member.raft_dir)):
         changes.append(f"empty {member.raft_dir}")
         if not check:
             wipe(member.raft_dir, owner)
+    changes += REBUILD.remove(member.state, check=check)
     if changes and not check:
         journal.append(member.journal, member.run, "cleaned", {"changes": changes})
     return changes
-
-
-def _has_files(directory: str) -> bool:
-    return os.path.isdir(directory) and bool(os.listdir(directory))

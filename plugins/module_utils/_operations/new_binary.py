@@ -10,8 +10,8 @@ import base64
 import json
 import typing as t
 
+from .._binary_test.binary_test import start_test
 from .._member import binary_upgrade
-from .._member.binary_test import start_test
 from .._member.member import rewrite_for_member
 from .._node import version
 from .._node.assumptions import MANUAL, describe_doubts, describe_guard_failure
@@ -25,14 +25,16 @@ if t.TYPE_CHECKING:
     from .._types.host_facts import BinaryReport
 
 
-def require_safe_binary(member: Member) -> str | None:
-    """Test ``member.program``, or else the installed binary. Raise HaError if it is refused, or return a warning."""
-    source = require_trusted(member.program) if member.program else None
-    node = {**member.profile, "application_flags": _application_flags(member)}
+def require_safe_binary(
+    member: Member, program: str | None, sha256: str, flags: str | None, *, allow_unguarded: bool
+) -> str | None:
+    """Test ``program``, or else the installed binary. Raise HaError if it is refused, or return a warning."""
+    source = require_trusted(program) if program else None
+    node = {**member.profile, "application_flags": _application_flags(member, flags)}
     try:
         with start_test(node, member.me["address"], member.raft_dir, source) as wait_for_report:
             report = wait_for_report()
-        return evaluate_report(report, read_version(member), allow_unguarded=member.allow_unguarded)
+        return evaluate_report(report, read_version(member, program, sha256), allow_unguarded=allow_unguarded)
     except HaError:
         remove_files([source] if source else [])
         raise
@@ -65,17 +67,17 @@ def evaluate_report(report: BinaryReport, found_version: str | None, *, allow_un
     return " ".join([*sentences, f"The run continues. See {MANUAL}"]) if sentences else None
 
 
-def read_version(member: Member) -> str | None:
+def read_version(member: Member, program: str | None, sha256: str) -> str | None:
     user, account = member.profile["user"], service_account(member.profile)
-    upgrade = binary_upgrade.plan_upgrade(member) if member.program else None
+    upgrade = binary_upgrade.plan_upgrade(member, program, sha256) if program else None
     if not upgrade or not upgrade.is_due:
         return version.read(member.profile["binary"], user, account)
     with upgrade.staged() as binary:
         return version.read(binary, user, account)
 
 
-def _application_flags(member: Member) -> list[str]:
-    if member.application_flags:
-        return list(json.loads(base64.b64decode(member.application_flags)))
+def _application_flags(member: Member, encoded: str | None) -> list[str]:
+    if encoded:
+        return list(json.loads(base64.b64decode(encoded)))
     members = member.cluster["members"]
     return [rewrite_for_member(word, member.name, members) for word in member.profile["application_flags"]]

@@ -9,6 +9,7 @@ This needs only the name of the unit, because the host that is down may be the s
 
 from __future__ import annotations
 
+import contextlib
 import os
 import typing as t
 from collections.abc import Iterator
@@ -20,53 +21,52 @@ from .._member.halt import is_halted
 from .._member.incomplete_copy import checkpoint_service, marker_path
 from .._member.maintenance import drop_in_path
 from .._member.raft_record import highest_indexes
-from .._member.seal import SealError, locate_log
+from .._member.seal import SealError, find_start_refusal, locate_log
 from .._node.raft_snapshots import last_index
 from .._system import systemd
 from .._system.as_account import with_account
 from .._system.paths import CONFIG_DIR, RUNTIME_DIR, STATE_DIR, fence_path
 from .._system.playbook import playbook_command
-from .._system.process import Runner
-from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join
+from .._system.unit_file import UnitFileError
+from .._types.mode import Mode
 
 
-def report(
-    unit: str,
-    *,
-    config_dir: TrustedPath = CONFIG_DIR,
-    state_dir: TrustedPath = STATE_DIR,
-    run_dir: TrustedPath = RUNTIME_DIR,
-    run: Runner = _run,
-) -> dict[str, t.Any]:
+def report(unit: str) -> dict[str, t.Any]:
     """Return this host's fields of the controller's outage ``Report``. ``recorded`` is keyed by node ID."""
-    facts = systemd.show(f"{unit}.service", ["ActiveState", "LoadState"], run=run)
-    exists = facts.get("LoadState") != "not-found"
+    facts = systemd.show(f"{unit}.service", ["ActiveState", "LoadState"])
+    mode = _mode.detect(CONFIG_DIR, unit, exists=facts.get("LoadState") != "not-found", state_dir=STATE_DIR)
+    refusal = None
+    if mode == Mode.RAFT and facts.get("ActiveState") != "active":
+        with contextlib.suppress(SealError, UnitFileError):  # the unit still makes its own check
+            refusal = find_start_refusal(STATE_DIR, unit)
     return {
-        "mode": _mode.detect(config_dir, unit, exists=exists, state_dir=state_dir),
-        "runs": facts.get("ActiveState") not in systemd.STOPPED_STATES,
-        "cluster": _mode.cluster_number(unit, state_dir=state_dir),
-        "log": _last_raft_index(unit, state_dir),
+        "mode": mode,
+        # systemd keeps trying to start a node that its unit refuses.
+        "runs": facts.get("ActiveState") not in systemd.STOPPED_STATES and not refusal,
+        "refusal": refusal,
+        "cluster": _mode.cluster_number(unit, state_dir=STATE_DIR),
+        "log": 0 if refusal else _last_raft_index(unit),
         "recorded": highest_indexes(unit),
         "obstacles": [
-            *_find_start_blockers(unit, join(state_dir, unit), run_dir, run),
-            *filter(None, [disks.find_start_problem(unit, config_dir)]),
+            *_find_start_blockers(unit, join(STATE_DIR, unit)),
+            *filter(None, [disks.find_start_problem(unit, CONFIG_DIR)]),
         ],
     }
 
 
-def _last_raft_index(unit: str, state_dir: TrustedPath) -> int:
+def _last_raft_index(unit: str) -> int:
     """Return the last index of the Raft log or its snapshot, 0 if the log is missing or has only the membership."""
     try:
-        owner, log = locate_log(state_dir, unit)
+        owner, log = locate_log(STATE_DIR, unit)
     except SealError:
         return 0
     index = with_account(owner, log, last_index)
     return index if index > 1 else 0
 
 
-def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, run: Runner) -> Iterator[str]:
-    if os.path.exists(fence_path(unit, run_dir)):
+def _find_start_blockers(unit: str, state: TrustedPath) -> Iterator[str]:
+    if os.path.exists(fence_path(unit, RUNTIME_DIR)):
         yield "a handover fence"
     if os.path.exists(drop_in_path(unit)):
         yield f"a maintenance stop, which {playbook_command('resume')} -e evnode_maintenance=NAME ends"
@@ -76,5 +76,5 @@ def _find_start_blockers(unit: str, state: TrustedPath, run_dir: TrustedPath, ru
         yield "an unfinished handover"
     if os.path.exists(marker_path(state)):
         yield "an incomplete copy of its block store"
-    if systemd.active_state(checkpoint_service(unit), run=run) not in systemd.STOPPED_STATES:
+    if systemd.active_state(checkpoint_service(unit)) not in systemd.STOPPED_STATES:
         yield "a block store checkpoint in progress"

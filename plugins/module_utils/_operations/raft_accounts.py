@@ -16,6 +16,7 @@ import functools
 import os
 import socket
 import typing as t
+from collections.abc import Sequence
 
 from .._facts.protections import RERUN, raft_accounts_table
 from .._member.mode import link_path
@@ -33,8 +34,6 @@ from .._system.trusted_path import TrustedPath, join, parent
 from .._system.unit_properties import show_each
 
 if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from .._system.process import Runner
     from .raft_port import Peer, RaftPort, Rules
 

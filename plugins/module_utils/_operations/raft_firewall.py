@@ -19,6 +19,7 @@ import socket
 import sys
 import threading
 import typing as t
+from collections.abc import Iterable, Iterator, Sequence
 
 from .._facts.protections import nft_problem
 from .._member.mode import current, link_path
@@ -38,8 +39,6 @@ from . import raft_accounts
 from .raft_port import Peer, RaftPort, Rules
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Iterator, Sequence
-
     from .._member.member import Member
     from .._system.process import Runner
     from .._system.wait import Clock
@@ -82,10 +81,14 @@ class CloseResult(t.NamedTuple):
     warning: str = ""
 
 
-def peers_of(member: Member) -> tuple[Peer, list[Peer]]:
+Addresses = t.Mapping[str, t.Sequence[str]]
+"""The source addresses of the members, by name."""
+
+
+def peers_of(member: Member, addresses: Addresses) -> tuple[Peer, list[Peer]]:
     """Return this member and the others, each with its source addresses if they are known."""
     peers = [
-        Peer(name, str(other["raft_address"]), tuple(member.addresses.get(name) or ()))
+        Peer(name, str(other["raft_address"]), tuple(addresses.get(name) or ()))
         for name, other in ((str(other["name"]), other) for other in (member.me, *member.others))
     ]
     return peers[0], peers[1:]
@@ -122,7 +125,7 @@ def installed_rules(port: RaftPort, *, run: Runner = _run) -> Rules | None:
 
 
 def _read_rules(port: RaftPort) -> Rules | None:
-    first_line = (_files.read_bytes(port.rules_path) or b"").decode("utf-8", "replace").partition("\n")[0]
+    first_line = _files.read_text(port.rules_path).partition("\n")[0]
     try:
         accepted = json.loads(first_line[2:])
         return Rules(

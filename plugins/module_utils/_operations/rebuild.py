@@ -10,13 +10,14 @@ import os
 import typing as t
 
 from .._member import incomplete_copy, mode
-from .._member.election import is_leader
 from .._member.isolated_node import data_in_home
-from .._member.store import member_path
-from .._node.rpc import NodeClient
+from .._member.store import is_nested, member_target, sibling_path
+from .._node.rpc import NodeClient, is_leader
+from .._records.rebuild import REBUILD, Rebuild
 from .._system import disk, files, journal, systemd
 from .._system.as_account import with_account
 from .._system.errors import HaError
+from .._system.files import has_entries
 from .._system.playbook import playbook_command
 from .._system.process import run as _run
 from .._system.service_account import service_account
@@ -52,9 +53,12 @@ def move_data_aside(
     A member whose data was moved by an interrupted run keeps what it has synced since.
     """
     owner, marker = service_account(member.profile), join(member.state, _MARKER)
-    store = member_path(member.profile["db_path"])
+    db_path = member.profile["db_path"]
+    store = member_target(db_path)
+    # In a store directory, the old copy would be in every archive.
+    names = {store: os.path.basename(sibling_path(db_path))} if is_nested(db_path) and not os.path.islink(store) else {}
     if mode.current(member.config_dir, member.unit) != Mode.RAFT and not os.path.exists(marker):
-        is_empty = bool(incomplete_copy.list_directories(member.state)) or not with_account(owner, store, _has_files)
+        is_empty = bool(incomplete_copy.list_directories(member.state)) or not with_account(owner, store, has_entries)
         if is_empty and not check:
             systemd.stop(member.service, run=run)
         return MoveResult({}, is_empty)
@@ -65,8 +69,9 @@ def move_data_aside(
     if is_leader(client or NodeClient(member.profile["rpc_address"])):
         raise RebuildError(f"{member.name} has just become the leader. Nothing was changed. Run the command again.")
     if check:
-        return MoveResult({path: path + suffix for path in directories}, True)
+        return MoveResult({path: _aside(TrustedPath(path), names.get(path), suffix) for path in directories}, True)
     journal.append(member.journal, member.run, "emptying", {"suffix": suffix})
+    REBUILD.write(member.state, Rebuild(member.run))
     files.write_atomic(marker, b"", mode=0o600)
     # Disabled too: after a reboot, a node without blocks would roll its execution client back to genesis.
     systemd.disable(member.service, run=run)
@@ -74,7 +79,7 @@ def move_data_aside(
     mode.switch(member.config_dir, member.unit, "follower")
     moved: dict[str, str] = {}
     for directory in directories:
-        moved.update(with_account(owner, directory, lambda path: _replace_with_empty(path, suffix)))
+        moved.update(with_account(owner, directory, lambda path: _replace_with_empty(path, names.get(path), suffix)))
     files.remove_files([marker])
     files.fsync_dir(parent(marker))
     systemd.daemon_reload(run=run)
@@ -116,16 +121,18 @@ def _find_move_problem(path: TrustedPath) -> str | None:
     return None
 
 
-def _replace_with_empty(path: TrustedPath, suffix: str) -> dict[str, str]:
+def _aside(directory: TrustedPath, name: str | None, suffix: str) -> TrustedPath:
+    """Return where a directory goes: next to itself, or with ``name`` next to its parent."""
+    return with_suffix(join(parent(parent(directory)), name) if name else directory, suffix)
+
+
+def _replace_with_empty(path: TrustedPath, name: str | None, suffix: str) -> dict[str, str]:
     """Rename the directory that a path leads to, unless it is empty, and create a new one in its place."""
     directory = resolve(path)
-    moved = {str(directory): str(with_suffix(directory, suffix))} if _has_files(directory) else {}
+    aside = _aside(directory, name, suffix)
+    moved = {str(directory): str(aside)} if has_entries(directory) else {}
     if moved:
-        files.rename(directory, with_suffix(directory, suffix))
+        files.rename(directory, aside)
     files.make_dirs(directory, mode=0o700, uid=os.geteuid(), gid=os.getegid())
     files.fsync_dir(parent(directory))
     return moved
-
-
-def _has_files(directory: TrustedPath) -> bool:
-    return os.path.isdir(directory) and bool(os.listdir(directory))

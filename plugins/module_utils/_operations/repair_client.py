@@ -10,11 +10,11 @@ import contextlib
 
 from .._member import seal
 from .._member.abandoned_block import find_rejected_height
-from .._member.client_peers import read_peers
 from .._member.member import Member
 from .._member.unwind import unwind_head
 from .._node.execution import ExecutionClient, ExecutionError
 from .._node.rpc import NodeClient, RpcError
+from .._proxy.client_peers import read_peers
 from .._system import journal
 from .._system.errors import HaError
 from .._system.playbook import playbook_command
@@ -46,7 +46,7 @@ def repair_client(member: Member, height: int, run: Runner, clock: Clock) -> Non
         ) from exc
 
 
-def repair_if_abandoned(member: Member, run: Runner, clock: Clock) -> None:
+def repair_if_abandoned(member: Member, timeout: float, run: Runner, clock: Clock) -> None:
     """Wait until a started node has stored the height of its client's head, and repair the client if it cannot.
 
     The caller reports a node that does neither.
@@ -62,7 +62,7 @@ def repair_if_abandoned(member: Member, run: Runner, clock: Clock) -> None:
         return False
 
     result = wait_until(
-        lambda: (find_abandoned_height(member, run), is_stored()), any, timeout=member.timeout, interval=1, clock=clock
+        lambda: (find_abandoned_height(member, run), is_stored()), any, timeout=timeout, interval=1, clock=clock
     )
     abandoned, _is_stored = result.last
     if abandoned:

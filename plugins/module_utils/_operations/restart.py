@@ -7,38 +7,36 @@ from __future__ import annotations
 
 import contextlib
 import typing as t
+from collections.abc import Callable, Iterator
 
+from .._drain.drain import plan_drain
+from .._drain.drain_mark import reopen_ports
+from .._election.election import Transfer, TransferError
+from .._execution_client.chain_file import find_load_problem
 from .._facts import node_error, unrecoverable
 from .._member import fence, pause
-from .._member.client_peers import read_peers, wait_for_client_peers
 from .._member.crash_loop import MIN_CRASHES, seconds_until_recovered
-from .._member.drain import plan_drain
-from .._member.drain_mark import reopen_ports
-from .._member.election import Transfer, TransferError, TransferTimes
-from .._member.member import Client
+from .._member.member import Client, Member
 from .._member.mode import current
 from .._node.execution import POOL_METHOD, ExecutionClient, ExecutionError
 from .._node.quorum import quorum
 from .._node.raft_probe import RaftProbeError, query_member
 from .._node.rpc import NodeClient, RpcError
+from .._proxy.client_peers import read_peers, wait_for_client_peers
 from .._system import journal, systemd
 from .._system.errors import HaError
 from .._system.files import FileError
 from .._system.paths import raft_firewall_name
 from .._system.playbook import playbook_command
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._types.mode import Mode
+from .._types.transfer import TransferTimes
 from . import guard_check
 from .backlog import has_last_block_of_pause, wait_for_backlog
-from .pending_restart import PendingRestart, find_pending_restart
+from .pending_restart import PendingRestart, RestartRequest, find_pending_restart
 from .repair_client import find_abandoned_height, repair_client
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Iterator
-
-    from .._member.member import Member
-    from .._system.process import Runner
 
 _PAUSE_CHECK_INTERVAL_S = 10.0  # each check reads the whole Raft log
 
@@ -59,14 +57,14 @@ class RestartResult(t.NamedTuple):
     transfer: TransferTimes | None = None
 
 
-def _expected_peers(member: Member) -> list[t.Mapping[str, t.Any]]:
-    return [peer for peer in member.others if peer["name"] not in member.members_down]
+def _expected_peers(member: Member, members_down: t.Sequence[str]) -> list[t.Mapping[str, t.Any]]:
+    return [peer for peer in member.others if peer["name"] not in members_down]
 
 
-def read_peer_indexes(member: Member) -> list[int]:
+def read_peer_indexes(member: Member, members_down: t.Sequence[str]) -> list[int]:
     """Return the last Raft index of each other member that responds."""
     indexes = []
-    for peer in _expected_peers(member):
+    for peer in _expected_peers(member, members_down):
         try:
             indexes.append(query_member(peer["raft_address"], timeout=2.0).last_index)
         except RaftProbeError:
@@ -74,25 +72,25 @@ def read_peer_indexes(member: Member) -> list[int]:
     return indexes
 
 
-def wait_for_peers_in_sync(member: Member, clock: Clock) -> list[int]:
+def wait_for_peers_in_sync(member: Member, members_down: t.Sequence[str], clock: Clock) -> list[int]:
     """Wait until all other members are in sync, and return their Raft indexes. A failed restart then keeps the quorum.
 
     The members are queried one after the other while the chain grows, so each index is compared with the highest one of
     the previous round. Those in ``members_down`` are skipped, if the rest are a quorum.
     """
-    peer_count, size = len(_expected_peers(member)), len(member.others) + 1
+    peer_count, size = len(_expected_peers(member, members_down)), len(member.others) + 1
     if peer_count < quorum(size):
         raise RestartError(
             f"{member.name} was not restarted: without it, only {peer_count} of {size} members would be up, which is "
             "no quorum. Repair the other members first."
         )
-    reference = max(read_peer_indexes(member), default=0)
+    required_index = max(read_peer_indexes(member, members_down), default=0)
 
     def poll() -> list[int]:
-        nonlocal reference
-        indexes = read_peer_indexes(member)
-        reached = [index for index in indexes if index >= reference]
-        reference = max(indexes, default=0)
+        nonlocal required_index
+        indexes = read_peer_indexes(member, members_down)
+        reached = [index for index in indexes if index >= required_index]
+        required_index = max(indexes, default=0)
         return reached
 
     waited = wait_until(poll, lambda reached: len(reached) == peer_count, timeout=10, interval=0.5, clock=clock)
@@ -116,6 +114,7 @@ def restore_raft_firewall(member: Member, run: Runner = _run) -> None:
 
 def restart_if_needed(
     member: Member,
+    request: RestartRequest,
     *,
     check: bool = False,
     run: Runner = _run,
@@ -129,7 +128,8 @@ def restart_if_needed(
             f"{member.name} is in mode {mode} instead of raft. A host becomes a member through the cutover."
         )
     node = client or NodeClient(member.profile["rpc_address"])
-    pending = find_pending_restart(member, is_rollout=member.leader_too, run=run)
+    revert_until = clock.monotonic() + request.chain_revert_s
+    pending = find_pending_restart(member, request, is_rollout=request.leader_too, run=run)
     role = _read_raft_role(node)
     peer_indexes: list[int] = []
     active = False
@@ -137,7 +137,7 @@ def restart_if_needed(
     unrecorded: set[str] = set()
     transfer = None
     is_leader = bool(role and role.get("is_leader"))
-    if is_leader and not member.leader_too:
+    if is_leader and not request.leader_too:
         # A restart would stop block production. The changes take effect at the next start.
         pending = PendingRestart()
     reason = pending.reason
@@ -153,9 +153,10 @@ def restart_if_needed(
         if reason:
             active = systemd.active_state(member.service, run=run) == "active"
             # A node that is stopped or has no Raft role does not count for the quorum, and its restart may restore it.
-            peer_indexes = (
-                wait_for_peers_in_sync(member, clock) if active and role is not None else read_peer_indexes(member)
-            )
+            if active and role is not None:
+                peer_indexes = wait_for_peers_in_sync(member, request.members_down, clock)
+            else:
+                peer_indexes = read_peer_indexes(member, request.members_down)
         if check:
             return RestartResult(bool(reason), reason, 0, is_leader, 0.0)
 
@@ -173,24 +174,38 @@ def restart_if_needed(
             return catch_up()
 
         def catch_up() -> tuple[int, float]:
-            return wait_until_caught_up(member, max(peer_indexes, default=0), node, run, clock)
+            return wait_until_caught_up(member, max(peer_indexes, default=0), node, run, clock, timeout=request.timeout)
 
         if reason:
             record("settling", {"reason": reason, "level_peers": len(peer_indexes)})
             fence.lift(member.unit, member.config_dir, member.run_dir, run=run)
         if reason and is_leader:
             stops_client = pending.client is not None
-            transfer = stack.enter_context(step_down(member, node, run, clock, stops_client=stops_client))
-        reverted_client = member.client if pending.client_upgrade else None
-        with _with_new_binaries(member, pending, lambda: restart(True, reverted_client)):
+            transfer = stack.enter_context(step_down(member, request, node, run, clock, stops_client=stops_client))
+        reverted_client = member.client if pending.client_upgrade or pending.chain_upgrade else None
+        with _with_new_files(
+            member, pending, lambda: restart(True, reverted_client), lambda: clock.monotonic() < revert_until
+        ):
             height, seconds = restart(active, pending.client) if reason else catch_up()
             if pending.client and has_served_pool and _serves_pool(pending.client) is False:
                 raise RestartError(
                     f"The execution client of {member.name} no longer answers {POOL_METHOD}, so as the leader it would "
                     "include no transactions. Check that it is ev-reth and not plain reth, and check its API flags"
                 )
+            if pending.chain and (
+                problem := find_load_problem(member, request.chain_sha256, pending.chain.loaded, run)
+            ):
+                raise RestartError(f"The execution client of {member.name} does not follow its chain file: {problem}")
             if pending.node_upgrade:
-                warnings = guard_check.require_working_guard(member, node, run, clock)
+                warnings = guard_check.require_working_guard(
+                    member,
+                    node,
+                    run,
+                    clock,
+                    has_run=request.has_run,
+                    allow_unguarded=request.allow_unguarded,
+                    timeout=request.timeout,
+                )
     times = transfer.measure() if transfer else None
     warnings += transfer.warnings if transfer else []
     clock.sleep(seconds_until_recovered(member.unit))  # or the gate would refuse to restart the next member
@@ -199,7 +214,7 @@ def restart_if_needed(
         reopen_ports(member.unit, run=run)
     if pending.client and had_peers:
         # Peers redial only after a while. Meanwhile, the next restart could leave a pool without a way to the leader.
-        wait_for_client_peers(member, clock)
+        wait_for_client_peers(member.unit, member.state_dir, member.me["address"], clock)
     if reason:
         wait_for_backlog(member, node, clock)
         record("settled", {"height": height, "seconds": round(seconds, 3)})
@@ -208,14 +223,17 @@ def restart_if_needed(
 
 
 @contextlib.contextmanager
-def step_down(member: Member, node: NodeClient, run: Runner, clock: Clock, *, stops_client: bool) -> Iterator[Transfer]:
-    """Prepare the stop of a leader: drain it, and have its successor elected if it has one."""
-    transfer = Transfer(member, node, clock)
+def step_down(
+    member: Member, request: RestartRequest | None, node: NodeClient, run: Runner, clock: Clock, *, stops_client: bool
+) -> Iterator[Transfer]:
+    """Prepare the stop of a leader: drain it, and have its successor elected if ``request`` names one."""
+    successor, members_down = (request.successor, request.members_down) if request else (None, ())
+    transfer = Transfer(member, node, clock, has_new_binary=bool(request and request.program_sha256))
     drain = plan_drain(member.profile, member.intake_ports, stops_client=stops_client)
-    with transfer.drain(drain, run, recheck=lambda: wait_for_peers_in_sync(member, clock)):
-        if member.successor:
+    with transfer.drain(drain, run, recheck=lambda: wait_for_peers_in_sync(member, members_down, clock)):
+        if successor:
             with contextlib.suppress(TransferError):  # the node then chooses its successor as it stops
-                transfer.elect_successor()
+                transfer.elect_successor(successor)
         else:
             transfer.wait_for_window()
         yield transfer
@@ -235,8 +253,13 @@ def _restart_service(member: Member, active: bool, client: Client | None, run: R
 
 
 @contextlib.contextmanager
-def _with_new_binaries(member: Member, pending: PendingRestart, restart: Callable[[], object]) -> Iterator[None]:
-    """Install the new binaries. If the member does not catch up with them, restore the old ones and restart."""
+def _with_new_files(
+    member: Member, pending: PendingRestart, restart: Callable[[], object], may_revert_chain: Callable[[], bool]
+) -> Iterator[None]:
+    """Install the new files. If the member does not catch up with them, restore the old ones and restart.
+
+    A chain file that has to stay keeps the binaries too, because the previous ones may ignore its rules.
+    """
     for upgrade in pending.upgrades:
         if upgrade.is_due:
             upgrade.swap()
@@ -248,16 +271,24 @@ def _with_new_binaries(member: Member, pending: PendingRestart, restart: Callabl
         error = exc.message.rstrip(".")
     else:
         return
+    if pending.chain and not may_revert_chain():
+        raise RestartError(
+            f"{error}.\nIt keeps the new chain file, because the other members follow these rules or the rules are "
+            f"about to activate. If it has executed blocks by other rules, run {_rebuild_command(member)}"
+        )
     for upgrade in pending.upgrades:
         upgrade.undo()
+    kinds = {"binary" if upgrade.is_binary else "chain file" for upgrade in pending.upgrades}
+    previous = f"It was rolled back to its previous {' and '.join(sorted(kinds))}"
     try:
         restart()
     except RestartError as failure:
+        cause = "The new binary may have converted its data" if "binary" in kinds else "Its data may be damaged"
         raise RestartError(
-            f"{error}.\nIt was rolled back to its previous binary, but {failure.message.rstrip('.')}.\nThe new binary "
-            f"may have converted its data. Run {_rebuild_command(member)} to replace that data"
+            f"{error}.\n{previous}, but {failure.message.rstrip('.')}.\n{cause}. Run {_rebuild_command(member)} to "
+            "replace that data"
         ) from None
-    raise RestartError(f"{error}. It was rolled back to its previous binary.")
+    raise RestartError(f"{error}. {previous}.")
 
 
 def _read_raft_role(node: NodeClient) -> dict[str, t.Any] | None:
@@ -268,7 +299,14 @@ def _read_raft_role(node: NodeClient) -> dict[str, t.Any] | None:
 
 
 def wait_until_caught_up(
-    member: Member, target_index: int, node: NodeClient, run: Runner, clock: Clock, *, may_repair: bool = True
+    member: Member,
+    target_index: int,
+    node: NodeClient,
+    run: Runner,
+    clock: Clock,
+    *,
+    timeout: float,
+    may_repair: bool = True,
 ) -> tuple[int, float]:
     """Wait until the member has the Raft log up to ``target_index`` and its height grows, unless the chain has paused.
 
@@ -316,13 +354,13 @@ def wait_until_caught_up(
         return not first and systemd.restart_count(member.service, run=run) - restarts >= MIN_CRASHES
 
     result = wait_until(
-        probe, lambda progress: is_done(progress) or is_stuck(), timeout=member.timeout, interval=0.1, clock=clock
+        probe, lambda progress: is_done(progress) or is_stuck(), timeout=timeout, interval=0.1, clock=clock
     )
     if abandoned:
         repair_client(member, abandoned, run, clock)
-        return wait_until_caught_up(member, target_index, node, run, clock, may_repair=False)
+        return wait_until_caught_up(member, target_index, node, run, clock, timeout=timeout, may_repair=False)
     if not is_done(result.last):
-        late = f"did not catch up with the other members within {member.timeout:g} s: {result.last[2]}"
+        late = f"did not catch up with the other members within {timeout:g} s: {result.last[2]}"
         failure = "exits after each start" if result.ok else late
         raise RestartError(f"{member.name} {failure}; {diagnose(member, result.elapsed + 2, run)}")
     return result.last[0], result.elapsed

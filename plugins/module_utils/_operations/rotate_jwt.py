@@ -11,30 +11,26 @@ import functools
 import os
 import re
 import typing as t
+from collections.abc import Sequence
 
-from .._facts import client_unit, discovery
+from .._facts import client_unit, unit_command
 from .._member import pause
 from .._member.file_pair import Ownership, ownership_after_write
+from .._member.member import Client, Member
 from .._node.client_flags import JWT_FLAG, parse_flags
-from .._node.execution import ExecutionClient, ExecutionError
+from .._node.execution import ExecutionClient, ExecutionError, normalize_jwt_secret
 from .._node.rpc import NodeClient, RpcError
 from .._system import journal, systemd
 from .._system.as_account import Account, named, read_file, with_account
 from .._system.errors import HaError
 from .._system.files import read_link
+from .._system.process import Runner
 from .._system.process import run as _run
 from .._system.service_account import service_account
 from .._system.trust import exposure
-from .._system.wait import SYSTEM_CLOCK, wait_until
+from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from . import restart
 from .secret_origin import refuse_secret_in_environment
-
-if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
-    from .._member.member import Client, Member
-    from .._system.process import Runner
-    from .._system.wait import Clock
 
 _RESTART_TIMER_S = 180  # a timer on the host starts client and node if this process dies
 _ENGINE_TIMEOUT_S = 15.0  # the Engine API may start listening after the client's other port
@@ -57,13 +53,14 @@ class JwtFile(t.NamedTuple):
         with_account(self.writer, self.path, functools.partial(self.ownership.write, content))
 
 
-def normalize(secret: bytes) -> bytes:
-    """Return the hex digits of a secret, without the prefix and the whitespace that clients ignore."""
-    return secret.strip().lower().removeprefix(b"0x")
-
-
 def rotate(
-    member: Member, secret: bytes, *, check: bool = False, run: Runner = _run, clock: Clock = SYSTEM_CLOCK
+    member: Member,
+    secret: bytes,
+    *,
+    timeout: float,
+    check: bool = False,
+    run: Runner = _run,
+    clock: Clock = SYSTEM_CLOCK,
 ) -> list[str]:
     """Write the secret for client and node, restart both, and wait until the member is in sync; return the changes."""
     client = member.client
@@ -73,7 +70,7 @@ def rotate(
     if path is None:
         raise JwtError(f"{member.service} reads its JWT secret from no file, so there is none to replace")
     files = inspect_files([(path, service_account(member.profile, run=run)), client_file(client)])
-    outdated = [file for file in files if normalize(file.content) != normalize(secret)]
+    outdated = [file for file in files if normalize_jwt_secret(file.content) != normalize_jwt_secret(secret)]
     if not outdated and _find_rejection(member, secret) is None:
         return []
     for file in outdated:
@@ -88,13 +85,14 @@ def rotate(
     with contextlib.suppress(RpcError):
         role = node.raft_node()
     # A node without a Raft role does not count for the quorum, and its restart may repair an interrupted rotation.
-    indexes = restart.wait_for_peers_in_sync(member, clock) if role else restart.read_peer_indexes(member)
+    indexes = restart.wait_for_peers_in_sync(member, (), clock) if role else restart.read_peer_indexes(member, ())
     journal.append(member.journal, member.run, "settling", {"reason": "new JWT secret", "level_peers": len(indexes)})
     with contextlib.ExitStack() as stack:
         if role and role.get("is_leader"):
-            stack.enter_context(restart.step_down(member, node, run, clock, stops_client=True))
+            stack.enter_context(restart.step_down(member, None, node, run, clock, stops_client=True))
         restart_with(member, client, outdated, secret, run, clock)
-        height, seconds = restart.wait_until_caught_up(member, max(indexes, default=0), node, run, clock)
+        target_index = max(indexes, default=0)
+        height, seconds = restart.wait_until_caught_up(member, target_index, node, run, clock, timeout=timeout)
     journal.append(member.journal, member.run, "settled", {"height": height, "seconds": round(seconds, 3)})
     return changes
 
@@ -116,7 +114,7 @@ def client_file(client: Client) -> tuple[str, Account]:
     if path is None:
         described = client_unit.describe(client.unit, raw)
         path = os.path.join(described.root, "jwtsecret" if described.kind == "geth" else "jwt.hex")
-    return client_unit.resolve_path(client.unit, raw, JWT_FLAG, path), discovery.rights_of(raw["account"])
+    return client_unit.resolve_path(client.unit, raw, JWT_FLAG, path), unit_command.rights_of(raw["account"])
 
 
 def inspect_files(readers: Sequence[tuple[str, Account]]) -> list[JwtFile]:
@@ -128,7 +126,7 @@ def inspect_files(readers: Sequence[tuple[str, Account]]) -> list[JwtFile]:
         if not content:
             raise JwtError(f"The JWT secret {path} is missing or empty. Copy it there from another member")
         # Root may be the writer, and a container or a process may have chosen the client's path.
-        if not _SECRET.fullmatch(normalize(content)):
+        if not _SECRET.fullmatch(normalize_jwt_secret(content)):
             raise JwtError(
                 f"{path} does not contain a JWT secret of 64 hex digits, so it is not replaced. Check the path in the "
                 "unit. If it is correct, copy the secret there from another member"
@@ -193,7 +191,7 @@ def _find_rejection(member: Member, secret: bytes) -> str | None:
     """Return why the client's Engine API does not accept the secret, None if it does."""
     try:
         url = member.execution_url("engine_url")
-        ExecutionClient(url, timeout=5, jwt_secret=normalize(secret).decode("ascii")).engine_methods()
+        ExecutionClient(url, timeout=5, jwt_secret=normalize_jwt_secret(secret).decode("ascii")).engine_methods()
     except ExecutionError as exc:
         return exc.message
     return None

@@ -6,16 +6,12 @@
 
 from __future__ import annotations
 
-import typing as t
-
 from .._system import systemd
 from .._system.errors import HaError, printable
-from .._system.files import read_bytes
 from .._system.paths import is_managed_unit
-from .._system.trusted_path import TrustedPath, join, require_trusted
-
-if t.TYPE_CHECKING:
-    from .._system.process import Runner
+from .._system.process import Runner
+from .._system.procfs import EXACT, read_environment
+from .._system.trusted_path import require_trusted
 
 
 class SecretInEnvironmentError(HaError):
@@ -31,11 +27,11 @@ def refuse_secret_in_environment(service: str, secret: bytes, description: str, 
     pid, unit_file = properties.get("MainPID") or "0", properties.get("FragmentPath")
     if unit_file and is_managed_unit(require_trusted(unit_file)):
         return
-    for variable in (read_bytes(join(TrustedPath("/proc"), pid, "environ")) or b"").split(b"\0"):
-        name, _equals, value = variable.partition(b"=")
-        if value.strip() and value.strip() == secret.strip():
+    for name, text in read_environment(pid, errors=EXACT):
+        value = text.encode("utf-8", EXACT).strip()
+        if value and value == secret.strip():
             raise SecretInEnvironmentError(
-                f"{service} has the old {description} in the variable {printable(name.decode('utf-8', 'replace'))}. A "
+                f"{service} has the old {description} in the variable {printable(name)}. A "
                 "start script could write it back to the file, for example after a rollback. Remove the variable and "
                 "whatever writes the file, and restart the unit"
             )

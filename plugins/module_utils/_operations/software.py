@@ -15,10 +15,10 @@ from .._node.client_flags import LIGHT_CHAIN
 from .._system import systemd
 from .._system.as_account import Account, with_account
 from .._system.errors import HaError
-from .._system.files import sha256_file
+from .._system.files import find_sha256
 from .._system.procfs import PROC, is_replaced
 from .._system.service_account import service_account
-from .._system.trusted_path import TrustedPath, join
+from .._system.trusted_path import join
 from .._types.status import CHAIN_FILE, CLIENT_BINARY, NODE_BINARY
 
 
@@ -41,19 +41,15 @@ def read_checksums(member: Member, *, of_processes: bool = False) -> dict[str, s
     # A light file differs from the full one that the other members have.
     if LIGHT_CHAIN not in chain and os.path.isfile(chain):
         is_edited = client.pid and os.path.getmtime(chain) > _read_start_time(service)
-        checksums[CHAIN_FILE] = None if is_edited else with_account(client.account, chain, _hash)
+        checksums[CHAIN_FILE] = None if is_edited else with_account(client.account, chain, find_sha256)
     return checksums
 
 
 def _hash_binary(path: str, account: Account, service: str, of_process: bool) -> str | None:
     pid = systemd.read_main_pid(service)
     if not is_replaced(pid):
-        return with_account(account, path, _hash)
-    return _hash(join(PROC, str(pid), "exe")) if of_process else None
-
-
-def _hash(path: TrustedPath) -> str | None:
-    return sha256_file(path) if os.path.isfile(path) else None
+        return with_account(account, path, find_sha256)
+    return find_sha256(join(PROC, str(pid), "exe")) if of_process else None
 
 
 def _read_start_time(service: str) -> float:

@@ -2,10 +2,11 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What the modules ``member``, ``member_binary``, ``member_files`` and ``member_firewall`` share."""
+"""What the modules with a table of states share."""
 
 from __future__ import annotations
 
+import inspect
 import types
 import typing as t
 
@@ -25,8 +26,8 @@ class StateResult(t.NamedTuple):
     warnings: t.Sequence[str] = ()
 
 
-State = t.Callable[[Member, bool], StateResult]
-"""One step on a member. The second argument is true in check mode."""
+State = t.Callable[..., StateResult]
+"""One step. Its arguments are the member, whether this is check mode, and by keyword the options that it needs."""
 
 MEMBER_SPEC = {
     "profile": {"type": "dict", "required": True},
@@ -34,11 +35,21 @@ MEMBER_SPEC = {
     "name": {"type": "str", "required": True},
     "run": {"type": "str", "required": True},
 }
+UNIT_SPEC = {
+    **MEMBER_SPEC,
+    "role": {"type": "str", "choices": ["sequencer", "joiner"], "default": "joiner"},
+    "environment": {"type": "list", "elements": "str", "default": [], "no_log": True},
+}
+CLIENT_OPTION = {"type": "dict", "options": {name: {"type": "str", "required": True} for name in Client._fields}}
 
 
-def run_state(module: AnsibleModule, states: t.Mapping[str, State]) -> None:
-    """Run the requested state and exit. The module's other options are fields of ``Member``."""
-    params = module.params
+def list_options(step: State) -> list[str]:
+    return [name for name, each in inspect.signature(step).parameters.items() if each.kind is each.KEYWORD_ONLY]
+
+
+def run_state(module: AnsibleModule, states: t.Mapping[str, State], **derived: object) -> None:
+    """Run the requested state and exit. ``derived`` adds options that the module has built from its own."""
+    params = {**module.params, **derived}
     step, client = states[params.pop("state")], params.pop("client", None)
     missing = [
         key for key in ("unit", "binary", "home", "yaml_path", "user", "group") if not params["profile"].get(key)
@@ -46,10 +57,11 @@ def run_state(module: AnsibleModule, states: t.Mapping[str, State]) -> None:
     if missing:
         module.fail_json(msg=f"The profile has no {', '.join(missing)}. Pass the result of sequencer_info unchanged.")
     params["profile"] = profile_of(params["name"], params["profile"], params["cluster"].get("members") or [])
+    fields = {name: params[name] for name in Member._fields if name in params}
+    # No option of these modules sets one of the member's trusted paths.
+    member = Member(**fields, client=Client(**client) if client else None)  # type: ignore[unchecked-path]
     try:
-        # No option of these modules sets one of the member's trusted paths.
-        member = Member(**params, client=Client(**client) if client else None)  # type: ignore[unchecked-path]
-        result = step(member, module.check_mode)
+        result = step(member, module.check_mode, **{name: params[name] for name in list_options(step)})
     except (HaError, OSError) as exc:
         module.fail_json(msg=str(exc))
     for warning in result.warnings:

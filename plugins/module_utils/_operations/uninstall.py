@@ -10,14 +10,16 @@ import typing as t
 
 from .._adopt import record as adoption
 from .._clients import peering, proxy
-from .._member.client_proxy import PROXY_DIR, proxy_user
 from .._member.member import Member
 from .._member.raft_record import STATE_DIRECTORIES, state_directory
+from .._member.store import is_store_directory
+from .._proxy.client_proxy import proxy_user
 from .._services import member_services
 from .._system import files, systemd
 from .._system.accounts import remove_account
 from .._system.as_account import Account, with_account
 from .._system.errors import HaError, printable
+from .._system.paths import PROXY_DIR
 from .._system.process import run
 from .._system.service_account import service_account
 from .._system.service_names import watch_user
@@ -38,7 +40,13 @@ def require_own_start(member: Member) -> None:
             f"Cannot uninstall: the adopt playbook has written {member.service}, so you have no unit of your own. "
             "To run the sequencer as before, see docs/migrate/docker.md. Nothing was changed."
         )
-    _refuse_links(member, service_account(member.profile), [member.profile["db_path"], member.yaml_path])
+    db_path = member.profile["db_path"]
+    if is_store_directory(db_path):
+        raise HaError(
+            f"Cannot uninstall: {db_path} contains links that would break. Run the rollback playbook again. Nothing "
+            "was changed."
+        )
+    _refuse_links(member, service_account(member.profile), [db_path, member.yaml_path])
     unit_text = run(["systemctl", "cat", "--", member.service]).stdout
     for directory in _list_removed(member):
         if f"{directory}/" in unit_text:
@@ -108,7 +116,7 @@ def _remove_services(member: Member, *, check: bool) -> list[str]:
         if os.path.lexists(path):
             changes.append(f"remove {path}")
             if not check:
-                _remove(path)
+                files.remove_path(path)
     if not check:
         files.remove_empty_dir(member.config_dir)
     for user in (proxy_user(member.unit), watch_user(member.unit)):
@@ -122,10 +130,3 @@ def _remove_empty_raft_dirs(member: Member) -> None:
     first = member.raft_dir.removesuffix(f"-{number}")
     for path in (first, *(f"{first}-{each}" for each in range(2, number + 1))):
         with_account(owner, path, files.remove_empty_dir)
-
-
-def _remove(path: TrustedPath) -> None:
-    if os.path.islink(path):
-        files.remove_files([path])
-    else:
-        files.remove_tree(path)

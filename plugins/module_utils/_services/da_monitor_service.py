@@ -10,26 +10,18 @@ import json
 import os
 import typing as t
 
-from .._da_monitor.config import MonitorConfig, RepairConfig
+from .._drain.drain import drain_profile
 from .._member.readiness import list_start_files
 from .._node.pending_limit import limit_of
+from .._self_repair.config import MonitorConfig, RepairConfig
 from .._system.packed import pack
 from .._system.service_names import DA_MONITOR, service_name
 from . import install, watch_service
 
 if t.TYPE_CHECKING:
-    from .._da_monitor import service as _service  # noqa: F401 - Ansible sends only the files that it sees imported
     from .._member.member import Member
+    from .._self_repair import service as _service  # noqa: F401 - Ansible sends only the files that it sees imported
 
-_PROFILE_KEYS = (
-    "unit",
-    "rpc_address",
-    "block_time_s",
-    "da_block_time_s",
-    "longest_interval_s",
-    "scrape_interval_s",
-    "client_ports",
-)
 _MEMBER_KEYS = ("name", "node_id", "address", "raft_address")
 
 
@@ -41,6 +33,16 @@ def repairs_itself(member: Member) -> bool:
     return member.self_repair and bool(member.watch_port) and not watch_service.has_forced_inclusion(member)
 
 
+def describe_settings(member: Member) -> dict[str, t.Any]:
+    """Return this service's fields of the record ``Services``."""
+    repairs = repairs_itself(member)
+    return {
+        "self_repair": repairs,
+        "repair_intake_ports": list(member.intake_ports) if repairs else [],
+        "repair_client_unit": member.client.unit if repairs and member.client else "",
+    }
+
+
 def build_argument(member: Member) -> str:
     repair = _describe_repair(member)._asdict() if repairs_itself(member) else None
     limit = limit_of(member.profile)
@@ -50,12 +52,11 @@ def build_argument(member: Member) -> str:
 
 def _describe_repair(member: Member) -> RepairConfig:
     """Every account can read the unit. The profile has its secrets masked."""
-    known = dict(member.profile)
-    profile = {key: known[key] for key in _PROFILE_KEYS if key in known}
+    profile = drain_profile(member.profile)
+    if "da_block_time_s" in member.profile:
+        profile["da_block_time_s"] = member.profile["da_block_time_s"]
     if limit := limit_of(member.profile):
         profile["pending_limit"] = limit
-    if execution := member.profile.get("execution"):
-        profile["execution"] = {"eth_url": execution["eth_url"]}
     return RepairConfig(
         name=member.name,
         profile=profile,
@@ -83,4 +84,4 @@ def build_spec(member: Member) -> install.ServiceSpec:
         ("MemoryMax", "256M"),
     ]
     unit = install.render_daemon_unit(f"DA monitor for {member.unit}", service, build_argument(member), settings)
-    return install.ServiceSpec(service, pack("_da_monitor.service"), unit)
+    return install.ServiceSpec(service, pack("_self_repair.service"), unit)

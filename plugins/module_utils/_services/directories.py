@@ -2,24 +2,22 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Record which directories the services watch for free space. Only root can find those of the execution client."""
+"""Record the directories of the node, its execution client and the services. Only root can find those of the client."""
 
 from __future__ import annotations
 
-import json
 import os
 import typing as t
 
 from .._execution_client.source import find_unit
 from .._facts import client_unit, discovery
-from .._member.client_peers import read_peers
-from .._member.disks import Directories, read_directories, record_path
+from .._member.disks import DIRECTORIES, Directories, read_directories, record_path
 from .._member.raft_record import STATE_DIRECTORIES, state_directory
 from .._member.store import locate
 from .._node.client_flags import parse_flags
-from .._system import files
+from .._proxy.client_peers import read_peers
 from .._system.errors import HaError
-from .._system.trusted_path import parent
+from .._system.trusted_path import join, parent
 
 if t.TYPE_CHECKING:
     from .._member.member import Member
@@ -30,22 +28,20 @@ _RETH_DATABASES = ("db", "static_files", "rocksdb")
 _LOG_FLAGS = ("log.file", "log.file.directory")
 
 
-def install(member: Member, *, check: bool) -> list[str]:
-    """Write the record, and return the changes. The services read it at each measurement, and need no restart."""
+def find(member: Member) -> Directories:
     path, node = record_path(member.unit, member.config_dir), member.profile
     watch_state = f"{STATE_DIRECTORIES}/private/{state_directory(member.unit)}"
     directories = Directories(
         node=_resolve([locate(str(node["db_path"])), member.raft_dir, node["home"]]),
         services=_resolve([member.state, watch_state, parent(path), os.path.dirname(member.run_dir)]),
     )
-    if node.get("execution"):
-        directories = _add_client(member, directories)
-    content = json.dumps(directories._asdict()).encode()
-    if not os.path.isdir(parent(path)) or not files.needs_write(path, content, mode=0o644):
-        return []
-    if not check:
-        files.write_atomic(path, content, mode=0o644)
-    return [f"write {path}"]
+    return _add_client(member, directories) if node.get("execution") else directories
+
+
+def install(member: Member, directories: Directories, *, check: bool) -> list[str]:
+    """Write the record, and return the changes. The services read it at each measurement, and need no restart."""
+    directory = join(member.config_dir, member.unit)
+    return DIRECTORIES.write(directory, directories, check=check) if os.path.isdir(directory) else []
 
 
 def _resolve(paths: t.Iterable[str]) -> list[str]:

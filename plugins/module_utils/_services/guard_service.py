@@ -52,6 +52,7 @@ def build_spec(member: Member) -> install.ServiceSpec:
         # The record of its interventions survives a restart, and so an upgrade.
         ("RuntimeDirectory", service_name(GUARD, member.unit)),
         ("RuntimeDirectoryPreserve", "restart"),
+        ("StateDirectory", service_name(GUARD, member.unit)),
         ("NoNewPrivileges", "yes"),
         # A node that runs as root may have its Raft log below another user's home directory.
         ("CapabilityBoundingSet", "CAP_DAC_READ_SEARCH" if node["user"] == "root" else ""),

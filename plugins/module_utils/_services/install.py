@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import sys
 import typing as t
+from collections.abc import Sequence
 
 from .._system import files, systemd, unit_writer
 from .._system.daemon import WATCHDOG_S
@@ -19,8 +20,6 @@ from .._system.trusted_path import TrustedPath, join, with_suffix
 from .._system.unit_properties import show_each
 
 if t.TYPE_CHECKING:
-    from collections.abc import Sequence
-
     from .._member.member import Member
     from .._system.process import Runner
 
@@ -52,6 +51,8 @@ class ServiceSpec(t.NamedTuple):
     service: Service
     binary: bytes
     unit_text: str
+    part_of: str | None = None
+    """The unit with which this one starts and stops."""
 
 
 class InstallResult(t.NamedTuple):
@@ -113,7 +114,7 @@ def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner =
     writes: dict[TrustedPath, bytes] = {}
     pending: dict[TrustedPath, bytes] = {}
     changes, running, to_enable, to_restart, active = [], [], [], [], []
-    for (service, binary, unit_text), state in zip(specs, states):
+    for (service, binary, unit_text, part_of), state in zip(specs, states):
         if state.get("UnitFileState") == "masked":
             continue
         # The binary comes first: it can run under an older unit, but an older binary would never report readiness.
@@ -128,6 +129,9 @@ def install_services(specs: Sequence[ServiceSpec], *, check: bool, run: Runner =
         if changed or interrupted:
             pending[service.pending] = _NEW if is_new else _UPGRADE
         if not is_enabled and not is_active:
+            continue
+        if part_of and not is_active and systemd.active_state(part_of, run=run) in systemd.STOPPED_STATES:
+            to_enable += [service.name] if service.pending in pending else []
             continue
         running.append(service.name)
         if service.pending in pending or not is_active:

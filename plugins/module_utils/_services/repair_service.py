@@ -6,22 +6,18 @@
 
 from __future__ import annotations
 
-import typing as t
-
-from .._da_monitor.config import AS_ROOT
-from .._da_monitor.request import request_path
-from .._member.da_start import start_path
+from .._da.da_start import start_path
+from .._member.member import Member
+from .._records.lock import MAX_REPAIR_S
+from .._self_repair.config import AS_ROOT
+from .._self_repair.request import request_path
 from .._system import unit_writer
-from .._system.lock import MAX_REPAIR_S
 from .._system.paths import MARK
 from .._system.service_names import REPAIR, service_name
 from .._system.trusted_path import join, parent
 from .._system.unit_writer import Command, Words
 from . import da_monitor_service
 from .install import Service, ServiceSpec, find_python
-
-if t.TYPE_CHECKING:
-    from .._member.member import Member
 
 
 def locate(member: Member) -> Service:
@@ -54,6 +50,10 @@ def _render_service_unit(member: Member) -> str:
         if member.client:
             # The files of an operator's unit may belong to another account, or be linked from its home.
             capabilities += " CAP_DAC_READ_SEARCH"
+    memory = "256M"
+    if member.profile.get("execution"):
+        # It parses the client's chain file, in a child process that has the client's account.
+        capabilities, memory = f"{capabilities} CAP_SETUID CAP_SETGID CAP_KILL".lstrip(), "1G"
     return unit_writer.unit(
         {
             "Unit": [("Description", f"DA repair for {member.unit}"), ("StartLimitIntervalSec", "0")],
@@ -67,7 +67,7 @@ def _render_service_unit(member: Member) -> str:
                 ("ProtectSystem", "strict"),
                 ("ReadWritePaths", Words(f"-{path}" for path in writable)),
                 ("ProtectHome", "read-only"),
-                ("MemoryMax", "256M"),
+                ("MemoryMax", memory),
                 ("TimeoutStartSec", str(timeout_s)),
                 ("LogLevelMax", "notice"),  # it is started every minute
             ],

@@ -10,14 +10,14 @@ import json
 import os
 import typing as t
 
-from .._facts.reach import read_p2p_port
-from .._member.client_proxy import read_proxy
 from .._member.mode import link_path
 from .._member.raft_record import state_directory
 from .._node.da_progress import MIN_SUBMIT_TIMEOUT_S
 from .._node.flags import HIDDEN
 from .._node.http_client import HttpError, request
 from .._node.pending_limit import limit_of
+from .._proxy.client_proxy import read_proxy
+from .._records.node import find_settings
 from .._system import systemd
 from .._system.accounts import create_account
 from .._system.errors import HaError
@@ -75,7 +75,7 @@ def build_spec(member: Member, *, user: str | None = None) -> install.ServiceSpe
             "members": {each["node_id"]: each["raft_address"] for each in member.cluster["members"]},
         },
         "others": {other["name"]: other["raft_address"] for other in member.others},
-        "p2p_port": read_p2p_port(member.unit, member.config_dir),
+        "p2p_port": find_settings(member.unit, member.config_dir).p2p_port,
     }
     if client and not config["execution_rpc"]:
         config["has_execution_client"] = True

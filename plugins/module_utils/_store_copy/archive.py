@@ -118,7 +118,7 @@ def update(stream: Stream, kept: Sequence[str], *, changed: bool) -> int:
         while (member := files.next()) is not None:
             files.members.clear()  # type: ignore[attr-defined]  # they would all stay in memory
             name = os.path.normpath(f"/{member.name}").lstrip("/")
-            if _is_excluded_path(name, kept):  # an older backup has it, or the source keeps that secret elsewhere
+            if _is_excluded_path(name, kept):  # an archive may have it, or the source keeps that secret elsewhere
                 continue
             if not (member.isreg() or member.isdir()) or is_kept(name, kept):
                 raise StoreError(

@@ -27,11 +27,12 @@ import time
 import typing as t
 from collections.abc import Iterator, Sequence
 
-from .._facts.raft_reference import read_peers
+from .._drain.drain import Drain, drain_clients
+from .._facts.raft_peers import read_peers
 from .._member import incomplete_copy, pause
-from .._member.drain import Drain, drain_clients
 from .._member.member import Client
-from .._system import as_account, disk, lock, systemd
+from .._records import lock
+from .._system import as_account, disk, systemd
 from .._system.errors import HaError
 from .._system.files import read_bytes, remove_files, write_atomic
 from .._system.packed import pack

@@ -14,15 +14,13 @@ import functools
 import os
 import time
 import typing as t
+from collections.abc import Mapping, Sequence
 
 from .._system import disk
 from .._system.as_account import as_account
 from .._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
 from .archive import Directory, StoreError
 from .checkpoint import can_detect_changes, missing_bytes, require_short_copy, walk_files
-
-if t.TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
 
 # Files that have changed within this time are assumed to change with every block.
 _CHANGING_S = 60

@@ -48,6 +48,7 @@ def listen(address: str, port: int, readers: Sequence[str], sshd: Sequence[str])
                 connection, peer = listener.accept()
                 with connection:
                     if peer[0] in allowed and peer[1] in root_port.PORTS:
+                        # pylint: disable-next=ansible-bad-function
                         subprocess.Popen(sshd, stdin=connection.fileno(), stdout=connection.fileno())
 
 

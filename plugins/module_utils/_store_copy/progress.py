@@ -11,14 +11,11 @@ from __future__ import annotations
 
 import contextlib
 import threading
-import typing as t
+from collections.abc import Callable, Iterator, Mapping
 
-from .._facts.raft_reference import query_peers
+from .._facts.raft_peers import query_peers
 from .._node.quorum import quorum
 from .._system.wait import SYSTEM_CLOCK, Clock
-
-if t.TYPE_CHECKING:
-    from collections.abc import Callable, Iterator, Mapping
 
 _POLL_INTERVAL_S = 1.0
 _NO_QUORUM_TIMEOUT_S = 5.0

@@ -36,7 +36,7 @@ from .._system.packed import pack
 from .._system.process import MAX_OUTPUT, Runner
 from .._system.process import run as _run
 from .._system.trusted_path import TrustedPath, join, parent, with_suffix
-from .._system.wait import SYSTEM_CLOCK, Clock, wait_until
+from .._system.wait import wait_until
 from . import archive, listener
 from .archive import CHECKPOINT_DIR, Directory, StoreError
 
@@ -60,10 +60,13 @@ class Source(t.NamedTuple):
     host_key: str
 
 
-def directories(node: t.Mapping[str, t.Any], client: str) -> list[Directory]:
-    """Return the data directories on this host of the node and, if a unit is given, of its execution client."""
+def directories(node: t.Mapping[str, t.Any], client: str, kept: Sequence[str] = ()) -> list[Directory]:
+    """Return the data directories on this host of the node and, if a unit is given, of its execution client.
+
+    A copy neither sends nor replaces secrets, and the files in ``kept``.
+    """
     stores = [Directory(node["unit"], locate(node["db_path"]), node["user"], node["group"])]
-    secrets = [node.get("passphrase_file"), node.get("jwt_file")]
+    secrets = [node.get("passphrase_file"), node.get("jwt_file"), *kept]
     secrets += [path.removeprefix("-") for path in node.get("environment_files") or ()]
     if client:
         unit = _client_unit.read(client)
@@ -107,7 +110,6 @@ def serve(
     state_dir: TrustedPath,
     *,
     run: Runner = _run,
-    clock: Clock = SYSTEM_CLOCK,
 ) -> Source:
     """Serve the directory on ``port`` (0: any free port) to ``readers``, given as (public key, address).
 
@@ -149,7 +151,7 @@ def serve(
     def has_stopped() -> bool:
         return systemd.active_state(service, run=run) in systemd.STOPPED_STATES
 
-    wait_until(lambda: responds() or has_stopped(), bool, timeout=10, interval=0.05, clock=clock)
+    wait_until(lambda: responds() or has_stopped(), bool, timeout=10, interval=0.05)
     if not responds():
         log = systemd.log_summary(service, run=run)
         systemd.stop_and_reset(service, run=run)
@@ -287,6 +289,7 @@ def copy(
             f"--fsize={MAX_OUTPUT}",
             *_ssh_command(source, address, key, "changed" if changed else "everything"),
         ]
+        # pylint: disable-next=ansible-bad-function
         with subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=log) as ssh:
             try:
                 size = receive(directory, t.cast("t.IO[bytes]", ssh.stdout), limit, bandwidth, changed)

@@ -3,3 +3,10 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 
 """Accounts, files, processes, systemd and the network of a host."""
+
+from __future__ import annotations
+
+from . import zip_import
+
+# Here, because every module imports this package among its first.
+zip_import.install()

@@ -35,7 +35,7 @@ from . import files
 from .errors import HaError
 from .process import reap
 from .trust import exposure, user_name
-from .trusted_path import TrustedPath
+from .trusted_path import TrustedPath, is_within
 
 _T = t.TypeVar("_T")
 # Directories of hier(7): trees with the system's own files, and directories that several services share.
@@ -295,7 +295,7 @@ def is_system_dir(path: str) -> bool:
     parts = path.split("/")
     if parts[1:3] == ["usr", "local"]:
         return len(parts) == 3 or parts[3] in _SYSTEM_LOCAL
-    return path in _SYSTEM_PARENTS or any(f"{path}/".startswith(f"{tree}/") for tree in _SYSTEM_TREES)
+    return path in _SYSTEM_PARENTS or any(is_within(path, tree) for tree in _SYSTEM_TREES)
 
 
 def empty_dir(account: Account, path: str, *, limit: float = 600) -> bool:

@@ -13,14 +13,13 @@ import pwd
 import subprocess
 import tempfile
 import typing as t
+from collections.abc import Iterator, Sequence
 
 from .errors import HaError
 from .namespaces import NamespaceError
 from .process import ProcessError, run, run_bounded
 
 if t.TYPE_CHECKING:
-    from collections.abc import Iterator, Sequence
-
     from .as_account import Account
 
 

@@ -15,6 +15,7 @@ import tempfile
 import time
 from collections.abc import Mapping
 
+from .files import closing_fd
 from .process import Runner
 from .process import run as _run
 
@@ -27,7 +28,7 @@ RESERVED_BYTES = 256 << 20
 
 def free_bytes(path: str) -> int | None:
     """Return the bytes available to unprivileged users at ``path``, which need not exist yet."""
-    stats = _statvfs(path)
+    stats = find_statvfs(_nearest_existing(path))
     return None if stats is None else stats.f_bavail * stats.f_frsize
 
 
@@ -53,7 +54,7 @@ def find_shortage(sizes: Mapping[str, int]) -> str | None:
 
 def free_inodes(path: str) -> int | None:
     """Return the inodes available to unprivileged users at ``path``; None if the file system has no inode limit."""
-    stats = _statvfs(path)
+    stats = find_statvfs(_nearest_existing(path))
     return None if stats is None or not stats.f_files else stats.f_favail
 
 
@@ -62,17 +63,9 @@ def device_of(path: str) -> int:
     return os.stat(_nearest_existing(path)).st_dev
 
 
-def _statvfs(path: str) -> os.statvfs_result | None:
-    """Return statvfs(3) of the file system that ``path`` is on, or would be on; None if it cannot be read."""
-    try:
-        return os.statvfs(_nearest_existing(path))
-    except OSError:
-        return None
-
-
 def is_mounted_with(path: str, flag: int) -> bool:
     """Return whether the file system of ``path`` has this statvfs(3) flag."""
-    stats = _statvfs(path)
+    stats = find_statvfs(_nearest_existing(path))
     return stats is not None and bool(stats.f_flag & flag)
 
 
@@ -137,17 +130,14 @@ def slowest_sync_ms(path: str, *, samples: int = 100, limit_s: float = 0.5) -> f
     One outlier is ignored. The probe uses O_TMPFILE, which some file systems do not support.
     """
     times: list[float] = []
-    with contextlib.suppress(OSError):
-        file = os.open(_nearest_existing(path), os.O_TMPFILE | os.O_WRONLY, 0o600)
-        try:
-            begin = time.monotonic()
-            while len(times) < samples and time.monotonic() - begin < limit_s:
-                before = time.monotonic()
-                os.pwrite(file, _PAGE, len(times) * len(_PAGE))
-                os.fdatasync(file)
-                times.append(time.monotonic() - before)
-        finally:
-            os.close(file)
+    flags = os.O_TMPFILE | os.O_WRONLY
+    with contextlib.suppress(OSError), closing_fd(os.open(_nearest_existing(path), flags, 0o600)) as file:
+        begin = time.monotonic()
+        while len(times) < samples and time.monotonic() - begin < limit_s:
+            before = time.monotonic()
+            os.pwrite(file, _PAGE, len(times) * len(_PAGE))
+            os.fdatasync(file)
+            times.append(time.monotonic() - before)
     return round(sorted(times)[-2:][0] * 1000, 2) if times else None
 
 
@@ -158,16 +148,20 @@ def flush_tree(path: str) -> None:
     """
     devices = {os.stat(directory).st_dev: directory for directory, _directories, _names in os.walk(path)}
     for directory in {**devices, os.stat(path).st_dev: path}.values():
-        descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
-        try:
+        with closing_fd(os.open(directory, os.O_RDONLY | os.O_DIRECTORY)) as descriptor:
             _syncfs(descriptor)
-        finally:
-            os.close(descriptor)
 
 
 def _syncfs(descriptor: int) -> None:
     if ctypes.CDLL(None, use_errno=True).syncfs(descriptor) != 0:
         raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+
+
+def find_statvfs(path: str) -> os.statvfs_result | None:
+    try:
+        return os.statvfs(path)
+    except OSError:
+        return None
 
 
 def _nearest_existing(path: str) -> str:

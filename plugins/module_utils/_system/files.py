@@ -47,15 +47,21 @@ def pin_proc_fd_dir() -> None:
 
 
 @contextlib.contextmanager
+def closing_fd(fd: int) -> Iterator[int]:
+    """Like ``contextlib.closing``, for a file descriptor."""
+    try:
+        yield fd
+    finally:
+        os.close(fd)
+
+
+@contextlib.contextmanager
 def open_regular(path: TrustedPath, *, follow_link: bool = True) -> Iterator[t.BinaryIO]:
     """Open a regular file for reading. Other file types are never opened: opening a device can have side effects."""
-    path_fd = os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))
-    try:
+    with closing_fd(os.open(path, os.O_PATH | os.O_CLOEXEC | (0 if follow_link else os.O_NOFOLLOW))) as path_fd:
         if not stat.S_ISREG(os.fstat(path_fd).st_mode):
             raise FileError(f"{path} is not a regular file. Move it away")
         fd = _reopen(path_fd, path)
-    finally:
-        os.close(path_fd)
     with os.fdopen(fd, "rb") as handle:
         yield handle
 
@@ -85,13 +91,15 @@ def read_bytes(path: TrustedPath, *, max_bytes: int = MAX_FILE_BYTES, follow_lin
     return content
 
 
+def read_text(path: TrustedPath, *, max_bytes: int = MAX_FILE_BYTES) -> str:
+    """Return the text of a file, empty if it is missing. Invalid UTF-8 is replaced, so never write the text back."""
+    return (read_bytes(path, max_bytes=max_bytes) or b"").decode("utf-8", "replace")
+
+
 def fsync_dir(path: TrustedPath) -> None:
     """Make a rename in this directory survive a power loss (see NOTES in fsync(2))."""
-    fd = os.open(path, os.O_RDONLY | os.O_DIRECTORY)
-    try:
+    with closing_fd(os.open(path, os.O_RDONLY | os.O_DIRECTORY)) as fd:
         os.fsync(fd)
-    finally:
-        os.close(fd)
 
 
 def write_atomic(path: TrustedPath, data: _Data, *, mode: int, uid: int | None = None, gid: int | None = None) -> bool:
@@ -208,6 +216,11 @@ def sha256_file(path: TrustedPath, *, max_bytes: int = MAX_BINARY_BYTES) -> str:
     return digest.hexdigest()
 
 
+def find_sha256(path: TrustedPath) -> str | None:
+    """Return the SHA-256 of a regular file, or None if there is none."""
+    return sha256_file(path) if os.path.isfile(path) else None
+
+
 def _strip_trailing_slash(path: TrustedPath) -> TrustedPath:
     # With a trailing slash, the kernel follows a symlink despite O_NOFOLLOW.
     return TrustedPath(path.rstrip("/") or "/")
@@ -222,27 +235,34 @@ def make_dirs(path: TrustedPath, *, mode: int, uid: int = 0, gid: int = 0) -> bo
     if parent_dir and not os.path.isdir(parent_dir):
         make_dirs(parent_dir, mode=0o755, uid=os.geteuid(), gid=os.getegid())
     try:
-        parent_fd = os.open(parent_dir or ".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)
-        try:
+        with closing_fd(os.open(parent_dir or ".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC)) as parent_fd:
             name = os.path.basename(path)
             os.mkdir(name, 0o700, dir_fd=parent_fd)
             # The owner of the parent directory can replace the new directory with a symlink at any time.
             fd = os.open(name, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW | os.O_CLOEXEC, dir_fd=parent_fd)
-        finally:
-            os.close(parent_fd)
-        try:
+        with closing_fd(fd):
             os.fchown(fd, uid, gid)
             os.fchmod(fd, mode)
-        finally:
-            os.close(fd)
     except OSError as exc:
         raise FileError(f"{path} cannot be created: {exc.strerror}") from exc
     return True
 
 
+def has_entries(directory: str) -> bool:
+    return os.path.isdir(directory) and bool(os.listdir(directory))
+
+
 def remove_tree(path: TrustedPath, *, ignore_errors: bool = False) -> None:
     """Remove a directory and everything in it, without following links."""
     shutil.rmtree(path, ignore_errors=ignore_errors)
+
+
+def remove_path(path: TrustedPath) -> None:
+    """Remove a file, a link or a directory tree, if it exists."""
+    if os.path.isdir(path) and not os.path.islink(path):
+        remove_tree(path)
+    else:
+        _unlink_if_exists(path)
 
 
 def remove_empty_dir(path: TrustedPath) -> None:

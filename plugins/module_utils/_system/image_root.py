@@ -13,29 +13,27 @@ from __future__ import annotations
 import contextlib
 import hashlib
 import os
-import re
 import stat
 import tarfile
 import tempfile
 import typing as t
+from collections.abc import Collection, Iterator, Sequence
 
-from . import as_account, disk, files, systemd
+from . import as_account, disk, files, procfs, systemd
+from .as_account import Account
 from .errors import HaError
 from .paths import LIBRARY_DIR
+from .process import Runner
 from .trusted_path import TrustedPath, join, parent, with_suffix
-from .unit_writer import Words
-
-if t.TYPE_CHECKING:
-    from collections.abc import Collection, Iterator, Sequence
-
-    from .as_account import Account
-    from .process import Runner
-    from .unit_writer import Value
+from .unit_writer import Value, Words
 
 MAX_IMAGE_BYTES = files.MAX_BINARY_BYTES
 """Limit for the total size of the files. The largest rollup images are a quarter of this."""
 ARCHIVE = ".tar"
 """Suffix of the archive from which another host builds the root directory."""
+MOUNTS = ".evnode-mounts"
+"""The file in a sidecar's root directory that lists, one per line, the paths that were mounted into its container."""
+_ENGINE_MOUNTS = ("/etc/hostname", "/etc/hosts", "/etc/resolv.conf", "/run/.containerenv")
 _COPY_TIMEOUT_S = 1800
 _OWNER = as_account.Account(0, 0)
 _KERNEL_MOUNTS = ("/dev", "/proc", "/sys")
@@ -51,7 +49,6 @@ _HOST_ETC_FILES = (
     "ca-certificates",
 )
 _DEFAULT_DIRECTORIES = ("dev", "proc", "root", "run", "sys", "tmp", "var/tmp")
-_ESCAPED = re.compile(r"\\([0-7]{3})")
 
 
 def root_of(unit: str) -> TrustedPath:
@@ -81,10 +78,27 @@ class _Entry(t.NamedTuple):
 
 def mount_points(pid: int) -> list[str]:
     """Return the mount points that a process sees, except its root directory and the kernel's file systems."""
-    with open(f"/proc/{pid}/mountinfo", encoding="utf-8", errors="surrogateescape", newline="\n") as lines:
-        fields = [line.split(" ")[4] for line in lines]
-    paths = (_ESCAPED.sub(lambda code: chr(int(code[1], 8)), field) for field in fields)
-    return sorted({path for path in paths if path != "/" and not path.startswith(_KERNEL_MOUNTS)})
+    paths = {mount.point for mount in procfs.read_mounts(pid)}
+    if not paths:
+        raise files.FileError(f"The mounts of process {pid} cannot be read: it has exited. Run the playbook again")
+    return sorted(path for path in paths if path != "/" and not path.startswith(_KERNEL_MOUNTS))
+
+
+def record_mounts(pid: int, root: TrustedPath) -> None:
+    """Note which files of a copied root directory were not part of the image. They may be secrets."""
+    paths = [path for path in mount_points(pid) if path not in _ENGINE_MOUNTS]
+    # A path with a line break is widened to the directory that contains it.
+    lines = [os.path.dirname(path.partition("\n")[0]) if "\n" in path else path for path in paths]
+    files.write_atomic(join(root, MOUNTS), os.fsencode("".join(f"{line}\n" for line in lines)), mode=0o644)
+
+
+def read_mounts(root: TrustedPath) -> list[str] | None:
+    """Return the paths that ``record_mounts`` or the operator has listed, None if there is no list."""
+    content = files.read_bytes(join(root, MOUNTS), follow_link=False)
+    if content is None:
+        return None
+    lines = (line.strip() for line in os.fsdecode(content).removeprefix("\ufeff").split("\n"))
+    return [os.path.normpath(f"/{line.lstrip('/')}") for line in lines if line]
 
 
 # --- copying the image -----------------------------------------------------------------------------------------------
@@ -212,6 +226,16 @@ def unpack(
     files.remove_tree(root, ignore_errors=True)
     files.rename(new, root)
     files.fsync_dir(parent(root))
+
+
+def add_files(archive: bytes, root: TrustedPath) -> None:
+    """Unpack a small archive into an existing root directory, from which no name or link can escape."""
+    with tempfile.TemporaryFile(dir=root) as file:
+        file.write(archive)
+        file.seek(0)
+        descriptor = file.fileno()
+        as_account.inside(_OWNER, root, lambda: _extract(descriptor, (), ()), stream=descriptor, limit=_COPY_TIMEOUT_S)
+    as_account.inside(_OWNER, root, lambda: disk.flush_tree("/"), limit=_COPY_TIMEOUT_S)
 
 
 def _extract(descriptor: int, host_names: Sequence[str], directories: Sequence[str]) -> None:

@@ -15,7 +15,7 @@ import os
 import typing as t
 from collections.abc import Mapping
 
-from .files import FileError, fsync_dir, make_dirs, open_regular, rename
+from .files import FileError, closing_fd, fsync_dir, make_dirs, open_regular, rename
 from .trusted_path import TrustedPath, parent, with_suffix
 
 _RESERVED = frozenset({"at", "run", "event"})
@@ -32,8 +32,7 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
     try:
         _rotate(path)
         is_new = not os.path.exists(path)
-        fd = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600)
-        try:
+        with closing_fd(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_NOFOLLOW, 0o600)) as fd:
             # Start a new line if a power loss truncated the previous one.
             start = b"" if is_new or _ends_with_newline(path) else b"\n"
             line = start + json.dumps(entry).encode() + b"\n"
@@ -41,8 +40,6 @@ def append(path: TrustedPath, run: str, event: str, facts: Mapping[str, t.Any] |
             if os.write(fd, line) != len(line):
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
             os.fsync(fd)
-        finally:
-            os.close(fd)
         if is_new:
             fsync_dir(directory)
     except OSError as exc:

@@ -50,11 +50,10 @@ def table_script(table: str) -> str:
     return f"add table inet {table}\ndelete table inet {table}\nadd table inet {table}\n"
 
 
-def chain_script(table: str, hook: str, rules: Sequence[str], *, priority: int = -150, name: str = "") -> str:
-    """Return the nft commands that add a filter chain, which by default is named after its hook."""
-    name = name or hook
-    chain = f"add chain inet {table} {name} {{ type filter hook {hook} priority {priority}; policy accept; }}\n"
-    return chain + "".join(f"add rule inet {table} {name} {rule}\n" for rule in rules)
+def chain_script(table: str, hook: str, rules: Sequence[str], *, priority: int = -150) -> str:
+    """Return the nft commands that add a filter chain, which is named after its hook."""
+    chain = f"add chain inet {table} {hook} {{ type filter hook {hook} priority {priority}; policy accept; }}\n"
+    return chain + "".join(f"add rule inet {table} {hook} {rule}\n" for rule in rules)
 
 
 def address_sets(addresses: Iterable[str]) -> list[tuple[str, str]]:
@@ -149,7 +148,4 @@ def delete_table_command(table: str) -> list[str]:
 
 def open_intake(table: str, *, run: Runner = _run) -> None:
     """Undo ``close_intake``, if the ports are closed. Raise NftablesError if nft fails."""
-    # Version 1.0.0 named the table after the first 14 characters of the unit name only.
-    legacy_table = table.rpartition("_")[0][: len(_PREFIX) + 14]
-    for name in (legacy_table, table):
-        delete_table(name, run=run)
+    delete_table(table, run=run)

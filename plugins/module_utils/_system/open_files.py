@@ -16,9 +16,9 @@ import os
 import re
 from collections.abc import Iterable, Iterator
 
-from .files import FileError, read_bytes
-from .procfs import PROC
-from .trusted_path import TrustedPath, join
+from .files import FileError, closing_fd
+from .procfs import PROC, list_pids, read_mounts
+from .trusted_path import TrustedPath
 
 _MOUNT_ID = re.compile(rb"^mnt_id:\s*(\d+)", re.MULTILINE)
 
@@ -28,13 +28,13 @@ def find_holders(
 ) -> list[int]:
     """Return the other processes that have one of the directories, or a file below it, open."""
     mounts = _Mounts(proc)
-    contents: dict[bytes, set[tuple[int, int]]] = {}
+    contents: dict[str, set[tuple[int, int]]] = {}
     for directory in directories:
         for device, entry in _walk_inodes(directory, mounts):
             contents.setdefault(device, set()).add(entry)
     if not contents:
         return []
-    processes = sorted(int(name) for name in os.listdir(proc) if name.isdigit()) if pids is None else pids
+    processes = list_pids(proc) if pids is None else pids
     return [
         pid
         for pid in processes
@@ -42,7 +42,7 @@ def find_holders(
     ]
 
 
-def _is_in(file: tuple[bytes, str], contents: dict[bytes, set[tuple[int, int]]]) -> bool:
+def _is_in(file: tuple[str, str], contents: dict[str, set[tuple[int, int]]]) -> bool:
     device, path = file
     if not contents.get(device):
         return False
@@ -53,22 +53,20 @@ def _is_in(file: tuple[bytes, str], contents: dict[bytes, set[tuple[int, int]]])
     return (status.st_dev, status.st_ino) in contents[device]
 
 
-def _walk_inodes(path: str, mounts: _Mounts) -> Iterator[tuple[bytes, tuple[int, int]]]:
+def _walk_inodes(path: str, mounts: _Mounts) -> Iterator[tuple[str, tuple[int, int]]]:
     """Yield (device of the mount, (device, inode)) for the directory and everything below it."""
     try:
         top = os.open(os.path.realpath(path), os.O_RDONLY | os.O_DIRECTORY)
     except OSError:
         return
-    devices: dict[int, bytes] = {}
-    try:
+    devices: dict[int, str] = {}
+    with closing_fd(top):
         for _path, _directories, names, dir_fd in os.fwalk(".", dir_fd=top):
             status = os.fstat(dir_fd)
             if status.st_dev not in devices:  # the directory itself, or a mount in it
                 devices[status.st_dev] = mounts.device(mounts.id_of(f"/proc/self/fdinfo/{dir_fd}"), "self")
             for entry in (status, *_stat_entries(names, dir_fd)):
                 yield devices[status.st_dev], (entry.st_dev, entry.st_ino)
-    finally:
-        os.close(top)
 
 
 def _stat_entries(names: Iterable[str], dir_fd: int) -> Iterator[os.stat_result]:
@@ -77,7 +75,7 @@ def _stat_entries(names: Iterable[str], dir_fd: int) -> Iterator[os.stat_result]
             yield os.stat(name, dir_fd=dir_fd, follow_symlinks=False)
 
 
-def _list_open_files(pid: int, mounts: _Mounts) -> Iterator[tuple[bytes, str]]:
+def _list_open_files(pid: int, mounts: _Mounts) -> Iterator[tuple[str, str]]:
     """Yield the device of each open file of a process, and a path to pass to stat(2)."""
     base = f"{mounts.proc}/{pid}"
     try:
@@ -95,35 +93,32 @@ class _Mounts:
 
     def __init__(self, proc: TrustedPath) -> None:
         self.proc = proc
-        self._devices: dict[bytes, bytes] = {}
+        self._devices: dict[str, str] = {}
         self._read: set[str] = set()
 
-    def id_of(self, fdinfo: str) -> bytes:
+    def id_of(self, fdinfo: str) -> str:
         try:
             with open(fdinfo, "rb") as handle:
                 found = _MOUNT_ID.search(handle.read(4096))
         except OSError:
-            return b""
-        return found[1] if found else b""
+            return ""
+        return found[1].decode() if found else ""
 
-    def device(self, mount_id: bytes, pid: str) -> bytes:
+    def device(self, mount_id: str, pid: str) -> str:
         """Return the device of a mount; empty if neither that process nor this one sees the mount."""
         for process in (pid, "self"):
             if mount_id in self._devices:
                 break
             self._read_mounts(process)
-        return self._devices.get(mount_id, b"")
+        return self._devices.get(mount_id, "")
 
     def _read_mounts(self, pid: str) -> None:
-        base = join(PROC if pid == "self" else self.proc, pid)
+        proc = PROC if pid == "self" else self.proc
         try:
-            namespace = os.readlink(f"{base}/ns/mnt")
+            namespace = os.readlink(f"{proc}/{pid}/ns/mnt")
             if namespace in self._read:
                 return
-            table = read_bytes(join(base, "mountinfo")) or b""
+            self._devices.update({mount.id: mount.device for mount in read_mounts(pid, proc)})
         except (OSError, FileError):
             return  # the process has exited
         self._read.add(namespace)
-        for line in filter(None, table.split(b"\n")):  # a mount point may contain a carriage return
-            fields = line.split(b" ", 3)
-            self._devices[fields[0]] = fields[2]

@@ -16,7 +16,7 @@ from collections.abc import Mapping
 
 from .packed_modules import MODULES
 
-RELEASE = "1.5.0"
+RELEASE = "2.0.0"
 """The version in galaxy.yml, which Ansible does not send to hosts."""
 
 

@@ -14,9 +14,13 @@ DROP_IN = "zz-evnode-ha.conf"
 """The drop-in that controls how a member's node starts. It sorts last."""
 FIRST_DROP_IN = "00-evnode-ha.conf"
 """A joiner's drop-in that duplicates its unit. It sorts first."""
+MOUNTS_UNITS = TrustedPath("/usr/local/lib/systemd/system")
+"""Has only the drop-ins that make a unit wait for its mounts. They need no restart, unlike a change below ``UNITS``."""
+MOUNTS_DROP_IN = "evnode-mounts.conf"
 SANDBOX_BINARY = TrustedPath("/evnode-ha-binary/node")  # exists only inside the sandbox of a binary test
 CONFIG_DIR = TrustedPath("/etc/evnode-ha")
 STATE_DIR = TrustedPath("/var/lib/evnode-ha")
+PROXY_DIR = TrustedPath("/etc/evnode-proxy")
 LIBRARY_DIR = TrustedPath("/usr/local/lib")
 MARK = "# Written by evnode.sequencer_ha"
 ADOPTED_CLIENT_MARK = "# The execution client, as it ran before it was moved into this unit."
@@ -29,26 +33,10 @@ ORIGINAL_CONFIG = "original-config.json"
 """The record, in a member's state directory, of the sequencer's configuration before the migration."""
 APPLIED_CONFIG = "applied-config.json"
 """The record of the last configuration that the collection wrote, for drift detection."""
-FIRST_ELECTION_TIMEOUT_S = 5
-"""The Raft timeout until ``finalize``: without a leader, a member starts an election after one to three times this."""
-MAX_FIRST_ELECTION_S = 5 * FIRST_ELECTION_TIMEOUT_S  # Time for the others to elect a leader, including one retry.
-FIRST_START = "# For the first start of the cluster, until the stage finalize has run."
-"""Comment in every member's evnode.yaml until ``finalize``."""
-RETURNS_LATE = "# The first leader,"
-"""Prefix of the evnode.yaml comment that makes the unit delay a restart of its node."""
-FIRST_LEADER = f"{RETURNS_LATE} until the stage finalize has run."
-"""Comment in the first leader's evnode.yaml until ``finalize``."""
-LONG_LEASE = f"{RETURNS_LATE} until a run finds its node started again: the others have long time-outs until then."
-"""Comment in the first leader's evnode.yaml after ``finalize``."""
-LEASE_S = 2
-"""The first leader's lease timeout, and therefore how long the others wait for it after ``finalize``."""
-RAFT_STATE = "raft-state.json"
-"""The file next to a member's evnode.yaml that records what its Raft timeouts were computed for."""
 RESTART_DELAY = "restart-delay"
-"""The file next to a member's evnode.yaml with the seconds that its unit waits before it restarts the node.
-
-Units of earlier versions search for the comments above instead, so those are still written.
-"""
+"""The file next to a member's evnode.yaml with the seconds that its unit waits before it restarts the node."""
+DELAY_COMMAND_NAME = "evnode-first-leader-delay"
+"""The name of the unit's command that waits for that long."""
 
 
 def is_managed_unit(path: TrustedPath) -> bool:
@@ -60,11 +48,6 @@ HANDOVER_FOLDER = "handover"
 RECEIPT = "handover-receipt.json"
 """The file with the outcome of the last handover in which a host took part."""
 SEAL = "sealed.json"
-
-
-def read_raft_yaml(unit: str, config_dir: TrustedPath = CONFIG_DIR) -> str:
-    """Return a member's evnode.yaml for Raft mode, empty if it has none."""
-    return (read_bytes(join(config_dir, unit, "raft", "evnode.yaml")) or b"").decode("utf-8", "replace")
 
 
 def fence_path(unit: str, run_dir: TrustedPath = RUNTIME_DIR) -> TrustedPath:

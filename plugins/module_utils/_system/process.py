@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import contextlib
+import ctypes
 import fcntl
 import os
 import selectors
@@ -23,6 +24,9 @@ from .tools import SEARCH_PATH
 MAX_OUTPUT = 16 << 20
 """Maximum bytes of output, stdout and stderr together."""
 _KILL_TIMEOUT_S = 5.0
+# From memfd_create(2) and fcntl(2). A portable Python is built against a C library that lacks these.
+_MFD_CLOEXEC, _MFD_ALLOW_SEALING = 1, 2
+_F_ADD_SEALS, _F_SEAL_SHRINK, _F_SEAL_GROW = 1033, 2, 4
 
 
 class ProcessError(HaError):
@@ -81,14 +85,15 @@ def run_bounded(
     options: dict[str, t.Any] = {"stdout": stream, "stderr": stream, **popen_options}
     scope = new_pid_namespace() if contained else contextlib.nullcontext()
     with scope, _stdin_file(stdin) as source:
+        # pylint: disable-next=ansible-bad-function
         process = subprocess.Popen(list(argv), stdin=source, start_new_session=True, **options)
     try:
         stdout, stderr = _read_output(process, deadline)
         _wait_for_exit(process.pid, deadline)
     except TimeoutError:
-        raise ProcessError(f"{' '.join(argv[:3])} timed out after {timeout:g} s") from None
+        raise ProcessError(f"{_abbreviate(argv)} timed out after {timeout:g} s") from None
     except OverflowError:
-        raise ProcessError(f"{' '.join(argv[:3])} wrote more than {MAX_OUTPUT} bytes") from None
+        raise ProcessError(f"{_abbreviate(argv)} wrote more than {MAX_OUTPUT} bytes") from None
     finally:
         # Kill before reaping: until then, the process group ID cannot be reused.
         with contextlib.suppress(OSError):
@@ -101,6 +106,10 @@ def run_bounded(
     return Result(process.returncode, stdout.decode(errors="replace"), stderr.decode(errors="replace"))
 
 
+def _abbreviate(argv: Sequence[str]) -> str:
+    return " ".join([word for word in argv if word != "--"][:3])
+
+
 def new_pid_namespace() -> contextlib.AbstractContextManager[None]:
     """Return a context whose child process takes all its descendants with it when it exits. Requires root.
 
@@ -110,13 +119,20 @@ def new_pid_namespace() -> contextlib.AbstractContextManager[None]:
     return namespaces.unshare("pid", "A PID namespace") if os.geteuid() == 0 else contextlib.nullcontext()
 
 
+def _create_memory_file(name: bytes) -> int:
+    descriptor: int = ctypes.CDLL(None, use_errno=True).memfd_create(name, _MFD_CLOEXEC | _MFD_ALLOW_SEALING)
+    if descriptor < 0:
+        raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()))
+    return descriptor
+
+
 @contextlib.contextmanager
 def _stdin_file(text: str | None) -> Iterator[t.Any]:
     """Yield the text as an in-memory file. A pipe would have to be fed while the output is being read."""
     if text is None:
         yield subprocess.DEVNULL
         return
-    with open(os.memfd_create("stdin"), "w+b") as file:
+    with open(_create_memory_file(b"stdin"), "w+b") as file:
         file.write(text.encode())
         file.seek(0)
         yield file
@@ -162,9 +178,9 @@ def terminate_group(process: subprocess.Popen[bytes], timeout: float) -> None:
 @contextlib.contextmanager
 def capped_output_file() -> Iterator[t.BinaryIO]:
     """Yield an in-memory file for a process's output, capped at ``MAX_OUTPUT`` bytes."""
-    with open(os.memfd_create("output", os.MFD_CLOEXEC | os.MFD_ALLOW_SEALING), "w+b", buffering=0) as file:
+    with open(_create_memory_file(b"output"), "w+b", buffering=0) as file:
         file.truncate(MAX_OUTPUT)
-        fcntl.fcntl(file, fcntl.F_ADD_SEALS, fcntl.F_SEAL_GROW | fcntl.F_SEAL_SHRINK)
+        fcntl.fcntl(file, _F_ADD_SEALS, _F_SEAL_GROW | _F_SEAL_SHRINK)
         yield t.cast("t.BinaryIO", file)
 
 

@@ -1,23 +1,47 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Read processes and TCP sockets from proc(5)."""
+"""Read processes, mounts and TCP sockets from proc(5).
+
+A process chooses its arguments and variables, and Ansible refuses a result that is not valid UTF-8. So invalid bytes
+are replaced, unless a caller that has to compare or reuse the text passes ``errors=EXACT``.
+"""
 
 from __future__ import annotations
 
-import contextlib
 import ipaddress
 import os
+import re
 import sys
 import typing as t
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
-from .files import FileError, read_bytes, read_link
+from .files import MAX_FILE_BYTES, FileError, read_bytes, read_link, read_text
 from .trusted_path import TrustedPath, join
 
 PROC = TrustedPath("/proc")
 ESTABLISHED, SYN_RECEIVED, LISTEN = "01", "03", "0A"
+EXACT = "surrogateescape"
 _DELETED = " (deleted)"
+_ESCAPED = re.compile(r"\\([0-7]{3})")
+
+
+class Stat(t.NamedTuple):
+    """Fields of a process's ``stat``. ``started`` is in clock ticks since boot."""
+
+    state: str
+    parent: int
+    terminal: int
+    started: int
+
+
+class Mount(t.NamedTuple):
+    """A line of ``mountinfo``. ``device`` is ``major:minor``, and ``kind`` the type of the file system."""
+
+    id: str
+    device: str
+    point: str
+    kind: str
 
 
 class Credentials(t.NamedTuple):
@@ -70,7 +94,7 @@ def _parse_ip(address: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address:
 def tcp_sockets(proc: TrustedPath = PROC) -> Iterator[TcpSocket]:
     """Yield every IPv4 and IPv6 TCP socket."""
     for table in ("tcp", "tcp6"):
-        for line in (read_bytes(join(proc, "net", table)) or b"").decode("utf-8", "replace").split("\n")[1:]:
+        for line in read_text(join(proc, "net", table)).split("\n")[1:]:
             fields = line.split()
             if len(fields) > 9:
                 (address, _colon, port), (peer_address, _colon, peer_port) = (end.partition(":") for end in fields[1:3])
@@ -90,19 +114,20 @@ def listening_sockets(proc: TrustedPath = PROC) -> dict[int, set[str]]:
 def find_socket_holders(inodes: Collection[str], proc: TrustedPath = PROC) -> Iterator[tuple[int, str]]:
     """Yield (PID, inode) for each process that has one of these sockets open."""
     names = {f"socket:[{inode}]": inode for inode in inodes}
-    for pid in filter(str.isdigit, os.listdir(proc) if names else ()):
-        found = set()
-        with contextlib.suppress(OSError):  # another account's process, or it has exited
-            found = {read_link(f"{proc}/{pid}/fd/{number}") for number in os.listdir(f"{proc}/{pid}/fd")}
-        yield from ((int(pid), names[name]) for name in sorted(names.keys() & found))
+    for pid in list_pids(proc) if names else ():
+        yield from ((pid, names[name]) for name in sorted(names.keys() & _list_open_files(pid, proc)))
+
+
+def _list_open_files(pid: int | str, proc: TrustedPath) -> list[str]:
+    try:
+        return [read_link(f"{proc}/{pid}/fd/{number}") or "" for number in os.listdir(f"{proc}/{pid}/fd")]
+    except OSError:  # another account's process, or it has exited
+        return []
 
 
 def listening_sockets_of(pid: int | str, proc: TrustedPath = PROC) -> list[TcpSocket]:
     """Return the listening sockets of a process, in its own network namespace."""
-    inodes = set()
-    with contextlib.suppress(OSError):  # the process has exited
-        for name in os.listdir(f"{proc}/{pid}/fd"):
-            inodes.add(read_link(f"{proc}/{pid}/fd/{name}"))
+    inodes = set(_list_open_files(pid, proc))
     return [
         sock
         for sock in tcp_sockets(join(proc, str(pid)))
@@ -117,6 +142,11 @@ def executable(pid: int | str, proc: TrustedPath = PROC) -> Executable:
     return Executable(link.removesuffix(_DELETED), link.endswith(_DELETED))
 
 
+def list_deleted_files(pid: int, proc: TrustedPath = PROC) -> list[str]:
+    """Return the former paths of the deleted files that a process has open; none if it has exited."""
+    return [link.removesuffix(_DELETED) for link in _list_open_files(pid, proc) if link.endswith(_DELETED)]
+
+
 def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
     """Return whether the path by which a process was started no longer leads to its binary.
 
@@ -125,17 +155,15 @@ def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
     running = executable(pid, proc)
     if running.is_deleted or not running.reported_path:
         return running.is_deleted
+    command, *_arguments = read_argv(pid, proc, errors=EXACT) or [""]
+    if command == running.reported_path or not os.path.isabs(command):
+        return False
     try:
-        command = os.fsdecode((read_bytes(join(proc, str(pid), "cmdline")) or b"").partition(b"\0")[0])
         # The paths of a process with its own root directory mean nothing here.
-        if (
-            command == running.reported_path
-            or not os.path.isabs(command)
-            or not os.path.samefile(f"{proc}/{pid}/root", "/")
-        ):
+        if not os.path.samefile(f"{proc}/{pid}/root", "/"):
             return False
         binary = os.stat(f"{proc}/{pid}/exe")
-    except (FileError, OSError):  # the process has exited
+    except OSError:  # the process has exited
         return False
     try:
         return not os.path.samestat(binary, os.stat(command))
@@ -143,23 +171,57 @@ def is_replaced(pid: int | str, proc: TrustedPath = PROC) -> bool:
         return isinstance(exc, FileNotFoundError)
 
 
+def list_pids(proc: TrustedPath = PROC) -> list[int]:
+    return sorted(int(name) for name in os.listdir(proc) if name.isdigit())
+
+
+def read_entry(
+    pid: int | str, name: str, proc: TrustedPath = PROC, *, errors: str = "replace", max_bytes: int = MAX_FILE_BYTES
+) -> str:
+    """Return a file of a process; empty if the process has exited, or if the file is unreadable or too large."""
+    try:
+        return (read_bytes(join(proc, str(pid), name), max_bytes=max_bytes) or b"").decode("utf-8", errors)
+    except FileError:
+        return ""
+
+
+def read_argv(
+    pid: int | str, proc: TrustedPath = PROC, *, errors: str = "replace", max_bytes: int = MAX_FILE_BYTES
+) -> list[str]:
+    """Return the command line of a process, including empty arguments. See ``read_entry``."""
+    text = read_entry(pid, "cmdline", proc, errors=errors, max_bytes=max_bytes)
+    return text.removesuffix("\0").split("\0") if text else []
+
+
+def read_environment(pid: int | str, proc: TrustedPath = PROC, *, errors: str = "replace") -> list[tuple[str, str]]:
+    """Return the names and values of a process's variables; none if it has exited. Raise FileError if unreadable."""
+    items = (read_bytes(join(proc, str(pid), "environ")) or b"").decode("utf-8", errors).split("\0")
+    return [item.partition("=")[::2] for item in items if "=" in item]
+
+
 def read_variable(pid: int, name: str, proc: TrustedPath = PROC) -> str | None:
     """Return an environment variable of a process, None if it has none or has exited."""
     try:
-        items = (read_bytes(join(proc, str(pid), "environ")) or b"").decode("utf-8", "replace").split("\0")
+        return next((value for key, value in read_environment(pid, proc) if key == name), None)
     except FileError:
         return None
-    return next((item.partition("=")[2] for item in items if item.startswith(f"{name}=")), None)
+
+
+def read_mounts(pid: int | str = "self", proc: TrustedPath = PROC) -> list[Mount]:
+    """Return the mounts that a process sees; none if it has exited. Raise FileError if they are unreadable."""
+    mounts = []
+    # A mount point may contain any line separator but a newline.
+    for line in filter(None, os.fsdecode(read_bytes(join(proc, str(pid), "mountinfo")) or b"").split("\n")):
+        fields = line.split(" ")
+        point = _ESCAPED.sub(lambda code: chr(int(code[1], 8)), fields[4])
+        mounts.append(Mount(fields[0], fields[2], point, fields[fields.index("-", 6) + 1]))
+    return mounts
 
 
 def status(pid: int | str, proc: TrustedPath = PROC) -> dict[str, str]:
     """Return the fields of ``/proc/PID/status``; empty if the process has exited."""
-    try:
-        content = read_bytes(join(proc, str(pid), "status")) or b""
-    except FileError:
-        return {}
     # A process chooses its name, which comes first. The kernel escapes a newline in it, but no other line separator.
-    lines = (line.partition(":") for line in content.decode("utf-8", "replace").split("\n"))
+    lines = (line.partition(":") for line in read_entry(pid, "status", proc).split("\n"))
     return {name: value.strip() for name, colon, value in lines if colon}
 
 
@@ -183,13 +245,28 @@ def stat_fields(path: str) -> list[str]:
         return []
 
 
+def read_stat(pid: int | str, proc: TrustedPath = PROC) -> Stat | None:
+    """Return None if the process no longer exists."""
+    fields = stat_fields(f"{proc}/{pid}/stat")
+    return Stat(fields[0], int(fields[1]), int(fields[4]), int(fields[19])) if len(fields) > 19 else None
+
+
+def list_ancestors(pid: int, proc: TrustedPath = PROC) -> list[int]:
+    """Return the parents of a process, nearest first."""
+    ancestors: list[int] = []
+    # PIDs are reused, so the chain may lead back to one of its processes.
+    while (stat := read_stat(pid, proc)) and stat.parent and stat.parent not in ancestors:
+        pid = stat.parent
+        ancestors.append(pid)
+    return ancestors
+
+
 def children_of(proc: TrustedPath = PROC) -> dict[int, list[int]]:
     """Return the child PIDs of each process."""
     children: dict[int, list[int]] = {}
-    for name in os.listdir(proc):
-        fields = stat_fields(f"{proc}/{name}/stat") if name.isdigit() else []
-        if len(fields) > 1:
-            children.setdefault(int(fields[1]), []).append(int(name))
+    for pid in list_pids(proc):
+        if stat := read_stat(pid, proc):
+            children.setdefault(stat.parent, []).append(pid)
     return children
 
 
@@ -202,4 +279,4 @@ def walk_process_tree(pid: int, children: Mapping[int, Sequence[int]]) -> Iterat
 
 def boot_id(proc: TrustedPath = PROC) -> str:
     """Return the identifier that the kernel generates at each boot, empty if there is none."""
-    return (read_bytes(join(proc, "sys", "kernel", "random", "boot_id"), max_bytes=64) or b"").decode().strip()
+    return read_text(join(proc, "sys", "kernel", "random", "boot_id"), max_bytes=64).strip()

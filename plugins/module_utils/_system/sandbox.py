@@ -32,7 +32,7 @@ from .files import open_regular
 from .paths import SANDBOX_BINARY
 from .process import new_pid_namespace, reap
 from .systemd import isolated_network
-from .trusted_path import TrustedPath
+from .trusted_path import TrustedPath, is_within
 
 HOME = TrustedPath("/evnode-ha-home")
 _ROOT = "/sys"
@@ -164,7 +164,7 @@ def _show_directory(path: str) -> None:
 
 
 def _hide(path: str) -> None:
-    if not any(f"{path}/".startswith(f"{tree}/") for tree in _VISIBLE):
+    if not any(is_within(path, tree) for tree in _VISIBLE):
         return
     if os.path.isdir(_ROOT + path):
         _mount("tmpfs", path, _MS_RDONLY, "mode=755")

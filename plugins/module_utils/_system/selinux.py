@@ -21,6 +21,7 @@ from collections.abc import Iterable
 
 from .as_account import Account, as_account, rights_for
 from .errors import HaError
+from .files import closing_fd
 
 ENFORCE_FILE = "/sys/fs/selinux/enforce"
 _XATTR = "security.selinux"
@@ -131,11 +132,8 @@ def _set_label(path: str, label: str) -> bool:
     """Set a label durably; False if the file system has one label for all files, as NFS does."""
     try:
         os.setxattr(path, _XATTR, label.encode() + b"\0")
-        fd = os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
-        try:
+        with closing_fd(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)) as fd:
             os.fsync(fd)
-        finally:
-            os.close(fd)
     except OSError as exc:
         if exc.errno == errno.EOPNOTSUPP:
             return False

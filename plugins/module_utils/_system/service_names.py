@@ -13,6 +13,7 @@ from .trusted_path import TrustedPath, join
 WATCH, GUARD, DA_MONITOR, GONE_PEERS = "watch", "guard", "da", "gone"
 REPAIR, UNWIND, CLIENT_TEST = "repair", "unwind", "client-test"
 PROXY, PROXY_RULES = "proxy", "intercept"
+DRAIN = "drain"
 DAEMONS = (WATCH, GUARD, DA_MONITOR)
 """The services that keep running, and report a version."""
 
@@ -34,7 +35,7 @@ def runtime_directory(kind: str, unit: str) -> TrustedPath:
 def watch_user(unit: str) -> str:
     """Return the account of the watch service.
 
-    The service's own name may be too long, and is taken by its dynamic user while an earlier version runs.
+    The service's own name may be too long, and is taken by its dynamic user until this account exists.
     """
     return service_name(WATCH, hashlib.sha256(unit.encode()).hexdigest()[:8])
 

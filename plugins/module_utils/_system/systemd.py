@@ -18,7 +18,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from . import namespaces
 from .errors import HaError, printable
 from .masking import mask_log_line
-from .process import Runner
+from .process import Result, Runner
 from .process import run as _run
 from .unit_properties import UnitError, show
 from .unit_writer import transient_command, transient_properties
@@ -102,6 +102,13 @@ def read_main_pid(unit: str, *, run: Runner = _run) -> int:
     return int(show(unit, ["MainPID"], run=run).get("MainPID") or 0)
 
 
+def find_main_pid(unit: str, *, run: Runner = _run) -> int | None:
+    """Return None if a unit has no main process, or if systemd does not respond."""
+    with contextlib.suppress(HaError):
+        return read_main_pid(unit, run=run) or None
+    return None
+
+
 def start(*units: str, timeout: float = 90, run: Runner = _run) -> None:
     """Start units and wait until systemd reports them started (for Type=simple: executed, not ready)."""
     _run_systemctl(["systemctl", "start", "--", *units], ", ".join(units), timeout, run)
@@ -158,15 +165,20 @@ def _mask_lines(unit: str, lines: Sequence[str], run: Runner) -> list[str]:
     return [mask_log_line(line, secrets) for line in lines]
 
 
+def query_journal(*query: str, output: str = "cat", run: Runner) -> Result:
+    """Run journalctl with these options and matches. Its output is not masked."""
+    return run(["journalctl", "--no-pager", "--quiet", "--all", f"--output={output}", *query])
+
+
 def _read_log(unit: str, lines: int, run: Runner) -> list[str]:
-    result = run(["journalctl", "--no-pager", "--output=cat", f"--lines={lines}", "--unit", unit])
+    result = query_journal(f"--lines={lines}", "--unit", unit, run=run)
     return result.stdout.splitlines() if result.rc == 0 else []
 
 
 def read_process_output(identifier: str, *, run: Runner = _run) -> list[str]:
     """Return the last lines logged under a ``SyslogIdentifier=``, which leaves out systemd's own messages."""
     run(["journalctl", "--sync"])  # the process may exit before journald has read its output
-    result = run(["journalctl", "--no-pager", "--quiet", "--output=cat", "--lines=100", f"--identifier={identifier}"])
+    result = query_journal("--lines=100", f"--identifier={identifier}", run=run)
     return result.stdout.splitlines() if result.rc == 0 else []
 
 

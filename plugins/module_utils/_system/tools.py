@@ -22,7 +22,7 @@ class Package(t.NamedTuple):
     rhel: str
 
 
-_COREUTILS = ("cat", "cp", "date", "dd", "env", "id", "readlink", "rm", "sleep", "sync", "timeout")
+_COREUTILS = ("cat", "cp", "date", "dd", "env", "id", "od", "readlink", "rm", "sleep", "sync", "timeout")
 PACKAGES = {
     **dict.fromkeys(_COREUTILS, Package("coreutils", "coreutils")),
     **dict.fromkeys(("busctl", "journalctl", "systemctl", "systemd-run"), Package("systemd", "systemd")),
@@ -40,6 +40,13 @@ PACKAGES = {
     "tar": Package("tar", "tar"),
     "xargs": Package("findutils", "findutils"),
 }
+SYSTEMD = ("busctl", "journalctl", "systemctl", "systemd-run")
+BASE = ("cat", "date", "dd", "env", "findmnt", "grep", "ip", "od", "readlink", "rm", "sh", "sleep", "sync", "timeout")
+"""Every member needs these two groups."""
+
+
+NEVER_INSTALLED = frozenset({*_COREUTILS, *SYSTEMD, "grep", "sh", "sshd"})
+"""A host that lacks one of these is damaged, except for sshd, whose package would open a login port."""
 
 
 def find(tool: str) -> str | None:
@@ -57,6 +64,18 @@ def distribution_family(os_release: str = "/etc/os-release") -> str | None:
     if names & {"debian", "ubuntu"}:
         return "debian"
     return "rhel" if names & {"rhel", "fedora", "centos"} else None
+
+
+def find_installable() -> dict[str, str]:
+    """Return the missing tools that a run can install on this host, each with its package."""
+    family = distribution_family()
+    if family is None:
+        return {}
+    return {
+        tool: package.debian if family == "debian" else package.rhel
+        for tool, package in PACKAGES.items()
+        if tool not in NEVER_INSTALLED and not find(tool)
+    }
 
 
 def install_command(tools: Iterable[str], family: str | None) -> str:

@@ -15,15 +15,14 @@ import contextlib
 import errno
 import fcntl
 import os
-import re
 import stat
 import typing as t
 from collections.abc import Collection, Iterator
 
 from .errors import HaError
-from .files import read_bytes
+from .files import closing_fd
+from .procfs import read_mounts
 from .trust import user_name
-from .trusted_path import TrustedPath
 
 _MAX_DEPTH = 100
 # With these flags, opening needs no read permission and has no effect on a device or a pipe.
@@ -84,7 +83,7 @@ def _walk(dir_fd: int, name: str, path: str, levels: int) -> Iterator[Entry]:
         fd = os.open(name, _OPEN_ENTRY, dir_fd=dir_fd)
     except FileNotFoundError:
         return  # a running node deletes files constantly
-    try:
+    with closing_fd(fd):
         status = os.fstat(fd)
         if name == "lost+found" and levels == _MAX_DEPTH - 1 and status.st_uid == 0:
             return
@@ -93,15 +92,10 @@ def _walk(dir_fd: int, name: str, path: str, levels: int) -> Iterator[Entry]:
             return
         if not levels:
             raise TreeError(f"The directories in {path} are nested more than {_MAX_DEPTH} levels deep. Move them away")
-        readable = os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=fd)
-        try:
+        with closing_fd(os.open(".", os.O_RDONLY | os.O_DIRECTORY | os.O_CLOEXEC, dir_fd=fd)) as readable:
             names = os.listdir(readable)
-        finally:
-            os.close(readable)
         for inner in sorted(names):
             yield from _walk(fd, inner, os.path.join(path, inner), levels - 1)
-    finally:
-        os.close(fd)
 
 
 def find_unsuitable_entry(path: str, owners: Collection[int] = ()) -> str | None:
@@ -166,7 +160,7 @@ class _EntryChecker:
 
     def __init__(self, top: str, owners: Collection[int] = ()) -> None:
         self._top, self._owners = top, owners
-        self._mounts = _mount_points()
+        self._mounts = {mount.point for mount in read_mounts()}  # also bind mounts, which st_dev does not show
         self._device: int | None = None
 
     def find_problem(self, entry: Entry) -> str | None:
@@ -194,26 +188,13 @@ class _EntryChecker:
         return None
 
 
-def _mount_points() -> frozenset[str]:
-    """Return all mount points, including bind mounts of files and within one file system."""
-    table = (read_bytes(TrustedPath("/proc/self/mountinfo")) or b"").split(b"\n")
-    return frozenset(
-        os.fsdecode(re.sub(rb"\\(\d{3})", lambda match: bytes([int(match[1], 8)]), line.split(b" ", 5)[4]))
-        for line in table
-        if line
-    )
-
-
 def _immutable_problem(entry: Entry) -> str | None:
     """Return why not even root can change an entry; None if it can, or if the file system has no such flags."""
     if not stat.S_ISDIR(entry.status.st_mode) and not stat.S_ISREG(entry.status.st_mode):
         return None
     with contextlib.suppress(OSError):
-        fd = os.open(entry.open_path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)
-        try:
+        with closing_fd(os.open(entry.open_path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC)) as fd:
             flags = int.from_bytes(fcntl.ioctl(fd, _GET_FLAGS, bytes(8))[:4], "little")
-        finally:
-            os.close(fd)
         if flags & _IMMUTABLE_FLAGS:
             return f"an immutable entry ({entry.path}); run chattr -i -a {entry.path}"
     return None

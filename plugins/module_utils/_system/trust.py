@@ -47,21 +47,25 @@ class Exposure(t.NamedTuple):
     remedy: str
 
 
-def exposure(path: str, account: Account | None, *, content: bool = True) -> Exposure | None:
+def exposure(
+    path: str, account: Account | None, *, content: bool = True, equals_root: t.Collection[int] = ()
+) -> Exposure | None:
     """Return how the account can control an absolute path, or None if it cannot.
 
-    If ``account`` is None, check all accounts except root. Without ``content``, check only the parent directories and
-    links, not the file or directory itself. A missing path that only root can create is not exposed.
+    If ``account`` is None, check all accounts except root and the UIDs in ``equals_root``. Without ``content``, check
+    only the parent directories and links, not the file or directory itself. A missing path that only root can create is
+    not exposed.
     """
     if account is not None and account.uid in (0, os.geteuid()):
         return None
+    suspects = _Suspects(account, {0, *equals_root})
     directory, names, links = "/", path.split("/"), 0
     while names:
         name = names.pop(0)
         if name in ("", "."):
             continue
         entry_path, parent = os.path.join(directory, name), os.stat(directory)
-        writable, is_sticky = _write_access(directory, parent, account), bool(parent.st_mode & stat.S_ISVTX)
+        writable, is_sticky = _write_access(directory, parent, suspects), bool(parent.st_mode & stat.S_ISVTX)
         if writable and not is_sticky:
             return writable
         try:
@@ -69,10 +73,10 @@ def exposure(path: str, account: Account | None, *, content: bool = True) -> Exp
         except (OSError, ValueError):  # missing, or not a valid file name
             return writable
         # In a sticky directory, only the owner of the directory or of the entry can replace the entry.
-        is_owner = _owns(account, entry.st_uid)
+        is_owner = suspects.include_user(entry.st_uid)
         if is_owner and (writable or stat.S_ISLNK(entry.st_mode)):
             return _owned_by_account(entry_path, entry.st_uid)
-        if writable and _owns(account, parent.st_uid):
+        if writable and suspects.include_user(parent.st_uid):
             return writable
         if not stat.S_ISLNK(entry.st_mode):
             directory = entry_path
@@ -83,20 +87,36 @@ def exposure(path: str, account: Account | None, *, content: bool = True) -> Exp
         target = os.readlink(entry_path)
         names = target.split("/") + names
         directory = "/" if target.startswith("/") else directory
-    return _write_access(directory, os.stat(directory), account) if content else None
+    return _write_access(directory, os.stat(directory), suspects) if content else None
 
 
-def _owns(account: Account | None, uid: int) -> bool:
-    return uid != 0 if account is None else uid == account.uid
+class _Suspects(t.NamedTuple):
+    """One account, or else all that are not ``trusted``."""
+
+    account: Account | None
+    trusted: t.AbstractSet[int]
+
+    def include_user(self, uid: int) -> bool:
+        return uid not in self.trusted if self.account is None else uid == self.account.uid
+
+    def include_group(self, gid: int) -> bool:
+        """Debian's ``staff``, which owns /usr/local, has no members."""
+        if self.account is not None:
+            return gid in (self.account.gid, *self.account.groups)
+        users = pwd.getpwall()
+        with contextlib.suppress(KeyError):
+            if set(grp.getgrgid(gid).gr_mem) - {each.pw_name for each in users if each.pw_uid in self.trusted}:
+                return True
+        return any(each.pw_gid == gid and each.pw_uid not in self.trusted for each in users)
 
 
 def _owned_by_account(path: str, uid: int) -> Exposure:
     return Exposure(path, f"{path} belongs to {user_name(uid)}", f"chown -h root {shlex.quote(path)}")
 
 
-def _write_access(path: str, status: os.stat_result, account: Account | None) -> Exposure | None:
+def _write_access(path: str, status: os.stat_result, suspects: _Suspects) -> Exposure | None:
     """Return why the account can write to a file or directory, or None if it cannot."""
-    if _owns(account, status.st_uid):
+    if suspects.include_user(status.st_uid):
         return _owned_by_account(path, status.st_uid)
     if status.st_mode & stat.S_IWOTH:
         return Exposure(path, f"every account can write to {path}", f"chmod o-w {shlex.quote(path)}")
@@ -105,10 +125,10 @@ def _write_access(path: str, status: os.stat_result, account: Account | None) ->
         return None
     for tag, number in _writers(path):
         gid = status.st_gid if tag == _OWNING_GROUP else number
-        if tag == _NAMED_USER and _owns(account, number):
+        if tag == _NAMED_USER and suspects.include_user(number):
             return Exposure(path, f"an ACL lets {user_name(number)} write to {path}", f"setfacl -b {shlex.quote(path)}")
-        if tag != _NAMED_USER and (_has_members(gid) if account is None else gid in (account.gid, *account.groups)):
-            return Exposure(path, f"{_group_name(gid)} can write to {path}", f"chmod g-w {shlex.quote(path)}")
+        if tag != _NAMED_USER and suspects.include_group(gid):
+            return Exposure(path, f"group {name_of_group(gid)} can write to {path}", f"chmod g-w {shlex.quote(path)}")
     return None
 
 
@@ -122,24 +142,20 @@ def _writers(path: str) -> list[tuple[int, int]]:
     return [entry for entry in listed if entry[0] in writer_tags] if entries else [(_OWNING_GROUP, 0)]
 
 
-def _has_members(gid: int) -> bool:
-    """Return whether an account other than root is in a group: Debian's ``staff``, which owns /usr/local, has none."""
-    with contextlib.suppress(KeyError):
-        if set(grp.getgrgid(gid).gr_mem) - {"root"}:
-            return True
-    return any(entry.pw_gid == gid and entry.pw_uid != 0 for entry in pwd.getpwall())
-
-
 def user_name(uid: int) -> str:
     """Return ``user <name>`` for a UID, or ``user <number>`` if it has no name."""
-    try:
-        return f"user {pwd.getpwuid(uid).pw_name}"
-    except KeyError:
-        return f"user {uid}"
+    return f"user {name_of_user(uid)}"
 
 
-def _group_name(gid: int) -> str:
+def name_of_user(uid: int) -> str:
     try:
-        return f"group {grp.getgrgid(gid).gr_name}"
+        return pwd.getpwuid(uid).pw_name
     except KeyError:
-        return f"group {gid}"
+        return str(uid)
+
+
+def name_of_group(gid: int) -> str:
+    try:
+        return grp.getgrgid(gid).gr_name
+    except KeyError:
+        return str(gid)

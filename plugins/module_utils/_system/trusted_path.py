@@ -59,6 +59,11 @@ def resolve(path: TrustedPath) -> TrustedPath:
     return TrustedPath(os.path.realpath(path))
 
 
+def is_within(path: str, directory: str) -> bool:
+    """Return whether a path is a directory itself or below it. Only the names are compared."""
+    return f"{path}/".startswith(f"{directory.rstrip('/')}/")
+
+
 def from_unit(path: str) -> TrustedPath:
     """Return the path of a loaded unit file, or a path that one of the collection's units passes to its own service.
 

@@ -7,18 +7,16 @@
 No other code may write such text, and a test enforces that. Callers pass names and values. Many values come from a
 running process, so its account controls them: with a line break, it could inject settings into a unit that runs as
 root. Control characters are therefore refused, except in the values of environment files, where a key may span several
-lines.
+lines. Templates use this code through the filter ``systemd_quote``.
 """
 
 from __future__ import annotations
 
 import re
 import typing as t
+from collections.abc import Iterable, Mapping, Sequence
 
 from .unit_file import ARGUMENTS_VARIABLE, VARIABLE_NAME, UnitFileError
-
-if t.TYPE_CHECKING:
-    from collections.abc import Iterable, Mapping, Sequence
 
 _SETTING_NAME = re.compile(r"[A-Z][A-Za-z0-9]*\Z")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
@@ -111,6 +109,17 @@ def append_arguments_from(text: str, variable: str) -> str:
     if f"${variable}" in text:
         return text
     return re.sub(r"^ExecStart=(?:.*\\\n)*.+", rf"\g<0> ${variable}", text, flags=re.MULTILINE)
+
+
+def replace_arguments(text: str, old: Sequence[str], new: Sequence[str]) -> str:
+    """Return a unit with other words in place of consecutive arguments, which ``Command`` has rendered."""
+    pattern = r"(?:\s|\\\n)+".join(re.escape(_quote_argument(word)) for word in old)
+    return re.sub(rf"(?<=\s){pattern}(?!\S)", lambda _match: " ".join(map(_quote_argument, new)), text)
+
+
+def _quote_argument(word: str) -> str:
+    _refuse_control_characters(word, "ExecStart=")
+    return _quote_word(_escape_specifiers(word).replace("$", "$$"))
 
 
 def transient_properties(settings: Mapping[str, str]) -> list[str]:

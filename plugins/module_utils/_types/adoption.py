@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .compose import ComposeFacts, Services
 from .strays import Container, Origin, Stray
 
 
@@ -39,13 +40,16 @@ class Adopted(Adoption, total=False):
     """``compose_problem``: what is wrong with ``docker compose up``.
 
     ``compose``, ``compose_undo``: the changes to the Compose files after the move, and after its undo.
+    ``compose_edits``: the first of these as data, by project, if a run can make them.
     ``has_remains``: whether a migration has left something on this host that an uninstall removes.
     """
 
     compose_problem: str
     compose: t.Sequence[str]
     compose_undo: t.Sequence[str]
+    compose_edits: t.Mapping[str, Services]
     has_remains: bool
+    has_proxy: bool
     client: AdoptedClient
 
 
@@ -128,7 +132,7 @@ class ClientFacts(t.TypedDict, total=False):
     """The container of the node's execution client.
 
     ``stays``: why it cannot be adopted. Without it, all other keys are present. ``data``: its data directory.
-    ``data_on_host``: the path of that directory on the host.
+    ``data_on_host``: the path of that directory on the host. ``known_flags``: those for a cluster that its binary has.
     """
 
     name: str
@@ -136,6 +140,7 @@ class ClientFacts(t.TypedDict, total=False):
     origin: Origin
     variables: t.Sequence[str]
     dependents: t.Sequence[str]
+    known_flags: t.Sequence[str]
     data: str
     data_on_host: str
     needs_libraries: bool  # of its image
@@ -149,6 +154,10 @@ class AdoptFacts(t.TypedDict, total=False):
 
     adoption: Adopted | None
     service: t.Mapping[str, str]
+    compose: ComposeFacts
+    firewall: t.Literal["ufw", "firewalld"] | None
+    unruled_ports: t.Sequence[int]  # published by the containers that move, and without a rule in that firewall
+    has_nft: bool
     nodes: t.Sequence[Stray]
     origin: Origin
     yaml: str
@@ -175,3 +184,18 @@ class Peer(t.TypedDict):
     name: str
     is_container: bool
     of: str
+
+
+class FullNode(t.TypedDict):
+    """A container of a Compose project in which a single node or execution client runs."""
+
+    container: Container
+    program: Program
+
+
+class FullNodeFacts(t.TypedDict):
+    """``enodes``: those of the members' execution clients, if they are peers."""
+
+    containers: t.Sequence[FullNode]
+    enodes: t.Mapping[str, str]
+    compose: ComposeFacts

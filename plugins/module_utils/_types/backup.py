@@ -11,6 +11,39 @@ import typing as t
 from .profile import Profile
 
 
+class Software(t.TypedDict):
+    """What a backup has in ``software/``, for the CPU architecture ``machine``.
+
+    ``client`` is a ``Source`` of ``_execution_client``, without the contents of its files and with secrets masked.
+    ``mounted`` has the paths of each sidecar's secret files. ``timestamp`` is that of the client's newest block.
+    ``left_out`` says what could not be saved, and why.
+    """
+
+    machine: str
+    files: list[str]
+    client: t.Mapping[str, object] | None
+    mounted: dict[str, list[str]]
+    timestamp: int
+    left_out: list[str]
+
+
+class SoftwarePlan(t.TypedDict):
+    """The part of ``Software`` that a restore uses. Without a verified checksum, it has no ``files`` and no ``client``.
+
+    ``client`` has its secrets again. ``jwt`` is None if the host has to generate it. ``mounted`` has a tar archive for
+    each sidecar. ``chain_file`` replaces the backup's. These three are in Base64. ``timestamp`` is None if the backup
+    has no chain file.
+    """
+
+    machine: str
+    files: list[str]
+    client: t.Mapping[str, object] | None
+    jwt: str | None
+    mounted: dict[str, str]
+    chain_file: str | None
+    timestamp: int | None
+
+
 class Manifest(t.TypedDict, total=False):
     """The file manifest.json of a backup. It contains no secrets."""
 
@@ -30,6 +63,11 @@ class Manifest(t.TypedDict, total=False):
     execution_client: str | None
     contains_secrets: bool
     required_secrets: list[str]
+    secret_origins: dict[str, str]
+    """What each file that is left out, or encrypted, contains."""
+    empty_files: list[str]
+    """The environment files that set no variable."""
+    software: Software | None
     file_count: int
 
 

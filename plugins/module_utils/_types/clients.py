@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import typing as t
 
+from .host_facts import Firewall
+
 
 class ClientPort(t.TypedDict):
     """A port of the node's application or of its execution client. ``problem``: why it must not be intercepted."""
@@ -19,7 +21,7 @@ class ClientPort(t.TypedDict):
 
 
 class _KeyReplacement(t.TypedDict, total=False):
-    """A record of version 1.2.0 lacks these. ``has_old_key``: whether the proxy may send a disclosed key.
+    """A record may lack these. ``has_old_key``: whether the proxy may send a disclosed key.
 
     ``replacement_digests``: those of the old and the new key, while one replaces the other.
     """
@@ -35,7 +37,41 @@ class Relay(_KeyReplacement):
     key_digest: str | None
 
 
-class ProxySpec(t.TypedDict):
+class RpcPort(t.TypedDict):
+    """The port at which every proxy serves other hosts. ``is_private``: only at its member's address."""
+
+    port: int
+    is_private: bool
+
+
+class _WithRpcPort(t.TypedDict, total=False):
+    """``rpc`` is missing while there is no such port."""
+
+    rpc: RpcPort
+
+
+class AdminApi(t.TypedDict):
+    """The ports at which an execution client serves ``admin``: now, and after its next start.
+
+    ``unanswered``: those at which the running client could not be asked. ``is_removable``: whether a run can end it.
+    """
+
+    unit: str
+    served: t.Sequence[int]
+    unanswered: t.Sequence[int]
+    configured: t.Sequence[int]
+    is_removable: bool
+
+
+class RpcHost(t.TypedDict):
+    """What decides whether a host can open the RPC port. ``admin`` is None without a readable execution client."""
+
+    is_taken: bool
+    firewall: Firewall | None
+    admin: AdminApi | None
+
+
+class ProxySpec(_WithRpcPort):
     """See ``Proxy``. ``relays`` is empty unless a port listens on loopback only.
 
     ``has_local_filters``: whether each member's own execution client serves filters and WebSockets.
@@ -57,21 +93,43 @@ class LocalPrograms(t.TypedDict):
     exempt: str | None
 
 
-class ProxyHost(t.TypedDict):
+class RecordedProxy(t.TypedDict):
+    """What outlasts a node or a member that is down. See ``Proxy``. All are empty on a host without a proxy."""
+
+    listeners: t.Sequence[tuple[str, int]]
+    members: t.Mapping[str, str]
+    relays: t.Mapping[str, Relay]
+
+
+class ProxyFiles(t.TypedDict):
+    """The texts that the controller has rendered for a host's HAProxy."""
+
+    config: str
+    config_for_old_haproxy: str
+    server_state: str
+    socket: str
+    service: str
+
+
+class ProxyHost(_WithRpcPort):
     """``ports`` is None if the process that serves clients is not running. ``intercepted``: by the installed proxy.
 
     ``relayed``: the loopback ports among those. ``problem``: why the proxy cannot run on this host.
     ``is_closed``: whether it refuses clients, because it is new and has no proxy yet.
     ``missing_nftables_line``: what the operator's rules need, so that a reload keeps those of the proxy.
+    ``websocket_port``: that of the execution client, None if it is unknown.
     """
 
     ports: t.Sequence[ClientPort] | None
     intercepted: t.Sequence[int]
     is_closed: bool
     relayed: t.Sequence[int]
+    websocket_port: int | None
     relay: Relay
     local: LocalPrograms
     problem: str | None
+    recorded: RecordedProxy
+    has_ipv6: bool
     has_haproxy: bool
     has_old_haproxy: bool
     missing_nftables_line: str | None
@@ -103,17 +161,26 @@ class ClientHost(t.TypedDict, total=False):
     """The result of the module client_path. ``peer_error``: why ``peer`` is missing. ``enodes``: the recorded ones."""
 
     proxy: ProxyHost
+    rpc: RpcHost
     peer: PeerHost
     peer_error: str
+    is_watch_port_taken: bool
     enodes: t.Mapping[str, str]
 
 
-class ProxyStatus(t.TypedDict):
+class _RpcStatus(t.TypedDict, total=False):
+    """``admin_ports``: the ports behind the RPC port at which this host's execution client serves ``admin``."""
+
+    rpc_port: int
+    admin_ports: t.Sequence[int]
+
+
+class ProxyStatus(_RpcStatus):
     """``error``: why this host's proxy serves no clients. ``leaders``: the members to which it sends requests.
 
     ``unreached``: the ports of each member to which it cannot connect. ``moved``: the ports at which the service
-    listens on other addresses than the proxy intercepts. ``is_outdated``: whether version 1.1.0 has installed it.
-    ``has_open_cli``: whether every local account can use HAProxy's CLI, as under version 1.2.0.
+    listens on other addresses than the proxy intercepts. ``is_outdated``: whether it is too old to be queried.
+    ``has_open_cli``: whether every local account can use HAProxy's CLI.
     ``admits_old_key``: whether it admits a key that could be read in that way.
     """
 

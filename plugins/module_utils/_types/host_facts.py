@@ -10,6 +10,8 @@ import typing as t
 
 from .strays import Stray
 
+Firewall = t.Literal["ufw", "firewalld"]
+
 
 class Refusal(t.TypedDict):
     """Why something on a host cannot be used, and what to do about it."""
@@ -67,11 +69,14 @@ class ClientAnswer(t.TypedDict):
 
 
 class RethUnit(t.TypedDict):
-    """``is_managed``: installed or adopted by a run. ``flags``: only those that preflight checks, without dashes."""
+    """``flags``: only those that preflight checks, without dashes.
+
+    ``can_rebuild_block``: whether the binary has the flag with which it builds a block again.
+    """
 
     unit: str
-    is_managed: bool
     flags: t.Mapping[str, str]
+    can_rebuild_block: bool
 
 
 class ClientData(t.TypedDict, total=False):
@@ -109,7 +114,9 @@ class _HostFactsRequired(t.TypedDict):
     reboot_pending: bool
     tools: t.Mapping[str, str | None]
     distribution_family: str | None
+    firewall: Firewall | None
     kernel: KernelFeatures
+    store_link_reason: str | None
     clock: Clock
     memory: Memory
     listening: t.Mapping[str, bool]
@@ -162,7 +169,6 @@ class HostFacts(_HostFactsRequired, total=False):
     binary_test: BinaryReport
     binary_test_wait_s: float
     isolation_problem: str
-    python_lacks: t.Sequence[str]
     secret_storage: t.Mapping[str, SecretStorage]
     changing_bytes: int | None
     running_peer_id: str

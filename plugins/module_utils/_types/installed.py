@@ -8,19 +8,28 @@ from __future__ import annotations
 
 import typing as t
 
+from .clients import RpcPort
 
-class InstalledSettings(t.TypedDict):
+
+class _IfOpen(t.TypedDict, total=False):
+    rpc: RpcPort
+
+
+class InstalledSettings(_IfOpen):
     """A value is None if no run can change it: the operator has masked its service, or nft does not work.
 
-    ``has_services``: false if the unit of a service is missing or damaged, so that its settings are unknown.
+    ``has_services``: false if a service or the record of its settings is missing.
+    ``is_outdated``: whether the upgrade step has yet to replace the unit and the services.
     ``repair_intake_ports`` and ``repair_client_unit``: the settings of self-repair, empty without it.
     """
 
     client_proxy: bool
     local_filters: bool
+    execution_peering: bool
     self_repair: bool | None
     watch_port: int | None
     has_services: bool
+    is_outdated: bool
     raft_firewall: bool | None
     repair_intake_ports: t.Sequence[int]
     repair_client_unit: str

@@ -57,7 +57,7 @@ class NodeFacts(t.TypedDict):
 Absence = t.Literal["rebuild", "catch-up"]
 
 
-class Standing(t.TypedDict):
+class LastCluster(t.TypedDict):
     """How a host stands with its last cluster.
 
     ``rolled_back_to`` and ``rolled_back_as``: the node ids of the single sequencer and of this host, if its last
@@ -71,7 +71,7 @@ class Standing(t.TypedDict):
     lost_address: str | None
 
 
-class Profile(Standing):
+class Profile(LastCluster):
     """The profile of a host that was read, built by ``_config/profile.py``."""
 
     unit: str
@@ -119,6 +119,7 @@ class Profile(Standing):
     node: NodeFacts
     mode: str
     provisioned: bool
+    node_id: str | None
     membership: t.Mapping[str, str]
     final: bool
     lease_ms: float

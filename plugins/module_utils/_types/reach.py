@@ -21,6 +21,14 @@ class FailedConnection(t.TypedDict):
     is_refused: bool
 
 
+class Link(t.TypedDict):
+    """The path to another member's open Raft port. ``rtt_ms`` is None if the kernel does not report it."""
+
+    address: str
+    rtt_ms: float | None
+    drops_large_packets: bool
+
+
 class Reach(t.TypedDict):
     """``proxy_error``: why this host's proxy takes no clients. ``is_drained``: whether it holds them on purpose.
 

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .profile import Namespaces, NodeFacts, Standing
+from .profile import LastCluster, Namespaces, NodeFacts
 
 UnitUser = t.NewType("UnitUser", str)
 """The user that a unit or the inventory names. The node's binary is never run as a user that a process reports."""
@@ -153,12 +153,12 @@ class Raw(t.TypedDict):
     files: NodeFiles
     yaml: YamlFile
     raft_yaml: str | None
-    raft_state: str | None
+    raft_state: t.Mapping[str, float] | None
     can_follow: bool
     restart: str
     cluster: int
     handed_over: bool
-    standing: Standing
+    standing: LastCluster
 
 
 class ProbeRequest(t.TypedDict):

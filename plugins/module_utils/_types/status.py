@@ -8,10 +8,13 @@ from __future__ import annotations
 
 import typing as t
 
+from .chain_file import ClientRules
 from .clients import ClientPathStatus, P2pPeers
 from .da import DaStatus
+from .host_facts import Clock
 from .profile import Namespaces, Profile
-from .reach import Reach
+from .reach import Link, Reach
+from .start import StartCheck
 from .strays import Stray
 
 NODE_BINARY, CLIENT_BINARY, CHAIN_FILE = "node_binary", "client_binary", "chain_file"
@@ -51,11 +54,16 @@ class ClientStatus(t.TypedDict):
 
 
 class ClientSoftware(t.TypedDict):
-    """``version``: as the execution client reports it. ``restart_reason``: what a restart of ``unit`` would apply."""
+    """``version``: as the execution client reports it. ``restart_reason``: what a restart of ``unit`` would apply.
+
+    ``binary_sha256``: that of the running process. It and ``rules`` are None if the unit is unknown.
+    """
 
     unit: str | None
     version: str | None
     restart_reason: str | None
+    binary_sha256: str | None
+    rules: ClientRules | None
 
 
 class ProtectionProblem(t.TypedDict):
@@ -68,6 +76,17 @@ class ProtectionProblem(t.TypedDict):
     reason: str
     remedy: str
     command: str | None
+
+
+class StartRefusal(t.TypedDict):
+    """Why a member's unit does not start its node. ``found`` follows "it has".
+
+    ``needs_rebuild``: whether it lacks more than a Raft log. ``logged_height``: the highest block that its log had.
+    """
+
+    found: str
+    needs_rebuild: bool
+    logged_height: int
 
 
 class Maintenance(t.TypedDict):
@@ -97,7 +116,7 @@ class Halt(t.TypedDict):
 
     ``checksums``: of the software that it was last allowed to run. ``stopped``: the members that are known to stay
     stopped. ``height``: the highest block in their Raft logs, None if that is unknown. ``stored_heights``: those of
-    their block stores, None in a record of version 1.2.0. ``store``: this member's own.
+    their block stores, None if they were not recorded. ``store``: this member's own.
     """
 
     checksums: t.Mapping[str, str | None]
@@ -184,12 +203,19 @@ class Status(_StatusRequired, total=False):
     A value is None if it was not requested or could not be read. In the second case ``reasons`` has the error under the
     same key. ``reasons["start"]`` says why the node can never start again. The action plugin adds ``profile`` for a
     health check. ``voters``: the node ids of the other members that respond on their Raft port, read for a rollback.
+    ``flush_s``: how long the node's flushes take at least, 0 unless it spends half of its time in them.
+    ``received_at``: when the controller got this status, by its own clock, while ``read_at`` is by the host's.
     """
 
+    received_at: float
     profile: Profile | None
     clients: ClientPathStatus
     p2p_peers: P2pPeers
     reach: Reach
+    links: t.Sequence[Link]
+    next_start: StartCheck
+    clock: Clock
+    flush_s: float
     member_address: str
     listening_ports: t.Sequence[int]
     maintenance: Maintenance
@@ -198,6 +224,7 @@ class Status(_StatusRequired, total=False):
     lock_holder: LockHolder | None
     unfinished_changes: t.Mapping[str, str]
     last_error: str | None
+    start_refusal: StartRefusal | None
     is_replaying: bool
     is_rebuilding: bool
     voters: t.Sequence[str]
@@ -239,7 +266,7 @@ class AbandonedBlock(_AbandonedBlockRequired, total=False):
 class Receipt(LastBlock, total=False):
     """The result of a handover as recorded on a host; see ``module_utils/_handover/program.py``.
 
-    No key is required: the file may be missing, incomplete, or written by an earlier release.
+    No key is required: the file may be missing, or its handover may not have finished.
     """
 
     run: str

@@ -54,6 +54,7 @@ class Container(t.TypedDict, total=False):
     compose_files: t.Sequence[str]
     compose_directory: str
     compose_env_files: t.Sequence[str]
+    compose_dependencies: t.Sequence[str]
     network_mode: str
     networks: t.Sequence[str]
     published_ports: t.Sequence[PublishedPort]

@@ -42,7 +42,4 @@ class ClientBinary(t.TypedDict):
 
 
 class ClientBinaries(Comparison):
-    """``is_managed``: a run has installed or adopted this client."""
-
     installed: ClientBinary
-    is_managed: bool

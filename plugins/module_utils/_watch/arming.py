@@ -13,11 +13,8 @@ from __future__ import annotations
 import typing as t
 
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
-from .._system.errors import HaError
-from .._system.files import read_bytes
-from .._system.json_text import parse_json
-from .._system.paths import RAFT_STATE
-from .._system.trusted_path import from_unit, join, parent
+from .._records.node import RAFT_STATE
+from .._system.trusted_path import from_unit, parent
 from .config import WatchConfig
 from .leader import is_member, read_mode
 
@@ -57,9 +54,6 @@ class ArmedDuty:
 
 
 def _is_finalized(config: WatchConfig) -> bool:
-    """Every cutover has a record. A member without one is of an earlier release, or has lost its files."""
-    path = join(parent(from_unit(config.switch)), "raft", RAFT_STATE)
-    try:
-        return bool(parse_json(read_bytes(path) or b"")["finalized"])
-    except (HaError, ValueError, LookupError, TypeError):
-        return True
+    """Every cutover has a record, so a member without one has lost its files."""
+    state = RAFT_STATE.find(parent(from_unit(config.switch)))
+    return not state or state.finalized

@@ -10,12 +10,12 @@ import contextlib
 import logging
 import math
 
-from .._member.client_proxy import HEAD_ROUTE, read_proxy
-from .._member.drain_mark import is_drained
+from .._drain.drain_mark import is_drained
 from .._node.execution import DownError, ExecutionClient, ExecutionError, RefusedError
 from .._node.http_client import request
 from .._node.lag import max_lag
 from .._node.rpc import NodeClient
+from .._proxy.client_proxy import HEAD_ROUTE, read_proxy
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.wait import SYSTEM_CLOCK, Clock

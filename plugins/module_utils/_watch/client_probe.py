@@ -12,12 +12,12 @@ import dataclasses
 import logging
 import math
 
-from .._member.client_proxy import Proxy, read_proxy
-from .._member.drain_mark import is_drained
+from .._drain.drain_mark import is_drained
 from .._member.maintenance import is_kept_stopped
-from .._member.proxy_probe import read_leader_checks
-from .._member.service_probe import OUTAGE_S, is_answered
 from .._node.http_client import request
+from .._proxy.client_proxy import Proxy, read_current_proxy
+from .._proxy.proxy_probe import read_leader_checks
+from .._proxy.service_probe import OUTAGE_S, is_answered
 from .._system.errors import HaError
 from .._system.host_port import join_address
 from .._system.socket_priority import LIKE_A_CLIENT
@@ -59,8 +59,8 @@ class ClientProbe:
         return {number: port.unanswered_s for number, port in self._ports.items()}
 
     def poll(self) -> None:
-        proxy, now = read_proxy(self._unit), self._clock.monotonic()
-        if not proxy or proxy.uid is None:
+        proxy, now = read_current_proxy(self._unit), self._clock.monotonic()
+        if not proxy:
             self._ports = {}
             return
         self._ports = {number: self._ports.get(number) or _Port() for number in proxy.ports}

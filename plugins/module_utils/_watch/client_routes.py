@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The routes at which the proxies check a member's execution client. docs/design/clients.md explains their use.
+"""The routes at which the proxies check a member's execution client. ARCHITECTURE.md explains their use.
 
 For HAProxy, status 404 means: open no new connection, and keep the open ones.
 """
@@ -11,7 +11,7 @@ from __future__ import annotations
 
 import typing as t
 
-from .._member.client_proxy import (
+from .._proxy.client_proxy import (
     ALIVE_ROUTE,
     COMMITTED_ROUTE,
     CURRENT_ROUTE,

@@ -9,6 +9,11 @@ from __future__ import annotations
 import os
 import typing as t
 
+from . import slow_disk
+
+_DEFAULT_BLOCK_TIME_S = 5.0
+"""For a service that triggers no elections, and so is not told the block time."""
+
 
 class WatchConfig(t.NamedTuple):
     """The JSON argument in the watch service's unit. Installed units contain these field names."""
@@ -46,3 +51,8 @@ class WatchConfig(t.NamedTuple):
     def unit(self) -> str:
         """The name of the node's unit."""
         return os.path.basename(os.path.dirname(self.switch))
+
+    @property
+    def max_write_s(self) -> float:
+        """How long a slow disk can keep a Raft port from responding."""
+        return slow_disk.max_write_s((self.cluster or {}).get("block_time_s") or _DEFAULT_BLOCK_TIME_S)

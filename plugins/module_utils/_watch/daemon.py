@@ -14,7 +14,7 @@ import os
 import typing as t
 from functools import partial
 
-from .._member import successor
+from .._election import successor
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
 from .._member.history import HistoryRecord
 from .._member.raft_record import RaftLogs, RaftRecord
@@ -22,7 +22,7 @@ from .._node.execution import ExecutionClient
 from .._node.rpc import NodeClient
 from .._system.daemon import Watchdog, start_logging
 from .._system.trusted_path import TrustedPath, from_unit
-from . import client_head, client_probe, fast_failover, gone_peers, reach_probe, stalled_leader
+from . import client_head, client_probe, fast_failover, gone_peers, link_probe, reach_probe, stalled_leader
 from .admission import Admission
 from .arming import ArmedDuty
 from .config import WatchConfig
@@ -65,6 +65,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     history = HistoryRecord(NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S), state_directory)
     tasks: list[t.Awaitable[None]] = []
     clients, reach = client_probe.ClientProbe(config.unit), reach_probe.ReachProbe(config)
+    link = link_probe.LinkProbe(config)
     admission, head = Admission(), None
     pause = PausedLeader(config, NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S))
     if config.port and (config.execution_rpc or config.has_execution_client):
@@ -74,6 +75,8 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
     if config.port:
         tasks.append(poll_forever("client probe", clients.poll, client_probe.POLL_INTERVAL_S))
         tasks.append(poll_forever("port probe", reach.poll, reach_probe.POLL_INTERVAL_S))
+        tasks.append(poll_forever("replication check", link.poll_log, link_probe.POLL_INTERVAL_S))
+        tasks.append(poll_forever("large packet check", link.poll_path, link_probe.POLL_INTERVAL_S))
     for port in filter(None, (config.port, config.previous_port)):
         server = await HttpServer(
             config._replace(port=port),
@@ -81,6 +84,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             watchdog.errors,
             clients=clients,
             reach=reach,
+            link=link,
             admission=admission,
             head=head,
             is_paused=pause.is_settled,
@@ -102,6 +106,7 @@ async def _serve(config: WatchConfig, state_directory: TrustedPath) -> None:
             has_early_clients=partial(has_early_clients, config),
             admission=admission,
             check_pause=pause.check,
+            raft_address=config.raft_address,
         )
         tasks.append(poll_forever("successor check", successors.poll, successor.POLL_INTERVAL_S))
         monitor = ArmedDuty(config, create_monitor, from_first_block=True)

@@ -6,8 +6,8 @@
 
 Raft replaces an unresponsive leader after the heartbeat timeout. After a migration that is 2 to 4 s, because the first
 leader continues for 2 s without a quorum, and twice as long if the first votes are rejected. This service waits for a
-late block and an unresponsive Raft port instead. The election is as safe as any other: a leader without a quorum cannot
-complete a block.
+late block and a process that is not running instead. The election is as safe as any other: a leader without a quorum
+cannot complete a block. A member that only waits for its disk is running.
 
 A leader that has lost its quorum must exit before it can vote again, see ``_unblock_shutdown``.
 """
@@ -18,15 +18,23 @@ import contextlib
 import logging
 import math
 import typing as t
+from collections.abc import Callable, Mapping
 
-from .._member.leader_events import ELECTION
-from .._node.raft_probe import has_leader, has_no_leader, query_member, retrigger_election, trigger_election
+from .._election.leader_events import ELECTION
+from .._node.raft_probe import (
+    RaftTimeoutError,
+    check_running,
+    has_leader,
+    has_no_leader,
+    query_member,
+    retrigger_election,
+    trigger_election,
+)
 from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
+from .slow_disk import max_block_s
 
 if t.TYPE_CHECKING:
-    from collections.abc import Callable, Mapping
-
     from .._node.rpc import NodeClient
 
 POLL_INTERVAL_S = 0.25
@@ -95,6 +103,8 @@ class FailoverMonitor:
         """When it first did not respond."""
         self._term = 0
         """The Raft term at that poll."""
+        self._silent_since: dict[str, float] = {}
+        """Since when a leader that is running has neither responded nor produced a block."""
         self._has_served_rpc = False
         """Whether the process that listens at the Raft port has ever responded to RPC."""
         self._is_lazy = is_lazy
@@ -123,6 +133,7 @@ class FailoverMonitor:
         if height != self._height:
             self._height, self._grown_at, self._gone = height, now, None
             self._known_unresponsive = set()
+            self._silent_since = {}
             if not self._is_lazy:
                 self._pre_votes_until = now + self._block_time_s + _LATE_S + _PRE_VOTE_WINDOW_S
             self._measure_rtts(now)
@@ -155,10 +166,10 @@ class FailoverMonitor:
         """Return whether there is a reason to check the leader with pre-votes.
 
         Raft logs a warning for each pre-vote that it rejects, which would flood the journal of an idle or stalled
-        chain. ``query_member`` is not logged, so it polls for a new term and for members that stop or resume
+        chain. The other probes are not logged, so they poll for a new term and for members that stop or resume
         responding.
         """
-        if self._gone or now < self._pre_votes_until:
+        if self._gone or self._silent_since or now < self._pre_votes_until:
             return True
         term = query_member(self._own_address).term
         unresponsive = {other for other in self._rtts_s if not self._is_responsive(other)}
@@ -220,12 +231,14 @@ class FailoverMonitor:
         unresponsive = []
         for other in self._rtts_s:
             if self._is_responsive(other):
-                # It may have restarted since.
-                if self._follows(other) and has_no_leader(self._others[other], other):
+                if not self._follows(other):
+                    self._silent_since.pop(other, None)
+                elif self._has_stopped_leading(other, now):
                     return other
             elif self._follows(other):
                 return other
             else:
+                self._silent_since.pop(other, None)
                 unresponsive.append(other)
         if unresponsive:
             # Raft was faster. If this member leads now, or is elected next, it would wait for these to respond.
@@ -237,6 +250,15 @@ class FailoverMonitor:
             elif self._follows(self._node_id):
                 self._disconnect(*unresponsive)
         return None
+
+    def _has_stopped_leading(self, leader: str, now: float) -> bool:
+        """Return whether a leader that is running has restarted, or has been silent for longer than on a slow disk."""
+        try:
+            has_restarted = has_no_leader(self._others[leader], leader)
+        except RaftTimeoutError:
+            return now - self._silent_since.setdefault(leader, now) > max_block_s(self._block_time_s)
+        self._silent_since.pop(leader, None)
+        return has_restarted
 
     def _follows(self, member: str) -> bool:
         """Return whether the local node considers this member the leader. It may be the local member itself."""
@@ -270,9 +292,9 @@ class FailoverMonitor:
 
 
 def _responds(address: str, timeout_s: float) -> bool:
-    """Return whether a member responds in time. A frozen process still accepts connections."""
+    """Return whether a member's process responds in time. This does not wait for its disk."""
     try:
-        query_member(address, timeout=timeout_s)
+        check_running(address, timeout=timeout_s)
     except HaError:
         return False
     return True

@@ -16,14 +16,14 @@ import math
 import resource
 import typing as t
 
-from .._member.client_proxy import outage_route
-from .._member.drain_mark import is_drained
+from .._drain.drain_mark import is_drained
+from .._election.successor import IN_SYNC_ROUTE
 from .._member.guard_state import LOGGED_HEIGHT, guard_directory, read_height
 from .._member.history import HistoryRecord
-from .._member.service_probe import OUTAGE_S
-from .._member.successor import IN_SYNC_ROUTE
 from .._node.lag import max_lag
 from .._node.rpc import NodeClient
+from .._proxy.client_proxy import outage_route
+from .._proxy.service_probe import OUTAGE_S
 from .._system.duties import DutyErrors
 from .._system.errors import HaError
 from . import client_routes
@@ -32,6 +32,7 @@ from .client_head import ClientHead
 from .client_probe import DRAINED_ROUTE, ClientProbe
 from .config import WatchConfig
 from .leader import LeaderRoute
+from .link_probe import INDEX_ROUTE, LARGE_RESPONSE, LARGE_ROUTE, LinkProbe
 from .metrics import render_metrics
 from .paused_leader import DA_ROUTE, render_da_route
 from .reach_probe import ReachProbe
@@ -59,18 +60,25 @@ class HttpServer:
         *,
         clients: ClientProbe | None = None,
         reach: ReachProbe | None = None,
+        link: LinkProbe | None = None,
         admission: Admission | None = None,
         head: ClientHead | None = None,
         is_paused: t.Callable[[], bool] = lambda: False,
     ) -> None:
         self._errors, self._clients = errors or DutyErrors(), clients or ClientProbe(config.unit)
         self._config, self._leader, self._head = config, LeaderRoute(config, admission, is_paused), head
+        self._link = link or LinkProbe(config)
         self._routes: dict[str, t.Callable[[], tuple[int, str]]] = {
             "/leader": self._render_leader,
-            IN_SYNC_ROUTE: lambda: _render_in_sync(config),
+            IN_SYNC_ROUTE: lambda: _render_in_sync(config, self._link),
+            INDEX_ROUTE: self._link.render_index,
+            LARGE_ROUTE: lambda: (200, LARGE_RESPONSE),
             DRAINED_ROUTE: lambda: (200, "drained\n") if is_drained(config.unit) else (503, "not drained\n"),
             DA_ROUTE: lambda: render_da_route(config.unit),
-            "/metrics": lambda: (200, render_metrics(config, record.history if record else None, self._clients, reach)),
+            "/metrics": lambda: (
+                200,
+                render_metrics(config, record.history if record else None, self._clients, reach, self._link),
+            ),
         }
         self._max_connections = min(_MAX_CONNECTIONS, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 2)
         self._connections: dict[asyncio.StreamWriter, str] = {}
@@ -138,8 +146,11 @@ class HttpServer:
         await writer.drain()
 
     def _list_outage_routes(self) -> list[str]:
+        """Return the routes that fail the proxy's health path, one for each port."""
         return [
-            outage_route(port) for port, seconds in self._clients.read_unanswered_s().items() if seconds >= OUTAGE_S
+            outage_route(port)
+            for port, seconds in self._clients.read_unanswered_s().items()
+            if seconds >= OUTAGE_S or self._link.is_cut_off
         ]
 
     async def _get_response(self, path: str) -> tuple[int, str]:
@@ -157,12 +168,12 @@ class HttpServer:
         return 500, "internal error\n"
 
 
-def _render_in_sync(config: WatchConfig) -> tuple[int, str]:
-    """Return whether the node responds, and has about the blocks that its Raft log has."""
+def _render_in_sync(config: WatchConfig, link: LinkProbe) -> tuple[int, str]:
+    """Return whether the node responds, receives the Raft log, and has about the blocks of that log."""
     try:
         logged = read_height(guard_directory(config.unit), LOGGED_HEIGHT)
         lag = logged - NodeClient(config.rpc_address, timeout=_RPC_TIMEOUT_S).state()["height"]
-        is_in_sync = lag <= max_lag((config.cluster or {}).get("block_time_s"))
+        is_in_sync = lag <= max_lag((config.cluster or {}).get("block_time_s")) and not link.misses_log
     except HaError:
         is_in_sync = False
     return (200, "in sync\n") if is_in_sync else (503, "not in sync\n")

@@ -6,17 +6,18 @@
 
 from __future__ import annotations
 
+import concurrent.futures
 import contextlib
 import logging
 import os
 import time
 import typing as t
 
-from .._member.client_proxy import read_proxy
-from .._member.guard_state import CLEARED_TERM, PRODUCING_TERM, guard_directory, read_height
-from .._member.leader_events import ELECTED
-from .._node.raft_probe import RaftMember, RaftProbeError, has_no_leader, query_member
+from .._election.leader_events import ELECTED
+from .._member.guard_state import CLEARED_TERM, LOGGED_HEIGHT, PRODUCING_TERM, guard_directory, read_height
+from .._node.raft_probe import RaftMember, RaftProbeError, RaftTimeoutError, check_running, has_no_leader, query_member
 from .._node.rpc import NodeClient, RpcError
+from .._proxy.client_proxy import read_proxy
 from .._system.errors import HaError
 from .._system.files import read_link
 from .._types.mode import Mode
@@ -25,6 +26,9 @@ from .config import WatchConfig
 
 _TIMEOUT_S = 0.5
 _RPC_TIMEOUT_S = 1.0  # the proxies wait 2 s for /leader
+_STEP_DOWN_TIMEOUT_S = 0.25
+_MAX_CLOCK_WAIT_S = 2.0
+"""Synchronized clocks differ by much less."""
 SLOW_RPC_GRACE_S = 30.0
 TERM_POLL_INTERVAL_S = 1.0
 
@@ -74,12 +78,42 @@ class _Confirmation(t.NamedTuple):
     at: float
 
 
+class _RaftPort:
+    """Queries the local Raft port in the background, because its response can take longer than a proxy waits."""
+
+    def __init__(self, address: str, timeout_s: float) -> None:
+        self._address, self._timeout_s = address, timeout_s
+        self._thread = concurrent.futures.ThreadPoolExecutor(1)
+        self._request: concurrent.futures.Future[RaftMember] | None = None
+        self._member: RaftMember | None = None
+
+    def query(self) -> RaftMember | None:
+        """Return the newest response. Raise RaftProbeError if the node is down, or its disk hangs."""
+        if self._request and self._request.done():
+            self._collect(self._request)
+        if not self._request:
+            self._request = self._thread.submit(query_member, self._address, timeout=self._timeout_s)
+        if concurrent.futures.wait([self._request], _TIMEOUT_S).done:
+            self._collect(self._request)
+        return self._member
+
+    def forget(self) -> None:
+        if self._request:
+            self._request.cancel()
+        self._request = None
+        self._member = None
+
+    def _collect(self, request: concurrent.futures.Future[RaftMember]) -> None:
+        self.forget()
+        self._member = request.result()
+
+
 class LeaderRoute:
     """Decides whether this member gets the clients.
 
     A new leader that is deposed loses what it has accepted, so it gets none until it has produced a block. If clients
     cannot wait for that, the guard's clearance has to do. A leader whose RPC is too busy to respond keeps them for
-    SLOW_RPC_GRACE_S, while Raft shows that it still leads.
+    SLOW_RPC_GRACE_S, while Raft shows that it still leads. One with a slow disk keeps them while its writes complete.
     """
 
     def __init__(
@@ -87,69 +121,104 @@ class LeaderRoute:
     ) -> None:
         """``is_paused``: whether this leader waits for the DA layer at its pending limit, and will stay."""
         self._config, self._admission, self._is_paused = config, admission or Admission(), is_paused
+        self._raft = _RaftPort(config.raft_address, config.max_write_s)
         self._term: int | None = None
-        self._seen_at_ns, self._is_ready = 0, False
+        self._inherited_height: int | None = None
+        """The highest block that can be an earlier leader's."""
+        self._is_ready = False
         self._confirmed: _Confirmation | None = None
 
     def accepts_clients(self) -> bool:
         confirmed, self._confirmed = self._confirmed, None
-        with contextlib.suppress(HaError):
+        try:
             self._confirmed = self._confirm(confirmed)
+        except HaError:
+            self._raft.forget()
         return self._confirmed is not None
 
     def _confirm(self, previous: _Confirmation | None) -> _Confirmation | None:
         mode = read_mode(self._config)
         if previous and previous.mode != mode:
             previous = None
-        # Raft first, so that a frozen leader loses its clients after the shorter timeout.
-        member = self._query_raft() if previous and previous.term else None
+        # First, so that a frozen leader loses its clients after the shorter timeout.
+        if previous and previous.term:
+            check_running(self._config.raft_address, timeout=_TIMEOUT_S)
         try:
             role = _ask_role(self._config, _RPC_TIMEOUT_S)
         except RpcError as exc:
-            return previous if exc.kind == "timeout" and previous and self._still_leads(previous, member) else None
+            if exc.kind == "timeout" and previous and self._still_leads(previous):
+                return previous
+            raise
         if role is not Mode.RAFT:
             self._term = None
+            self._raft.forget()
             return _Confirmation(role, mode, 0, time.monotonic()) if role else None
-        try:
-            term = (member or self._query_raft()).term
-        except RaftProbeError:
-            if self._is_guarded():
-                raise
-            term = 0
+        term = self._read_raft_term()
+        if term is None:
+            return None
         if term != self._term:
-            self._term, self._seen_at_ns, self._is_ready = term, time.time_ns(), False
+            self._term, self._inherited_height, self._is_ready = term, None, False
         if not self._is_ready and (self._is_ready_without_block(term) or self._has_produced(term)):
             self._is_ready = self._admission.try_admit()
         return _Confirmation(role, mode, term, time.monotonic()) if self._is_ready else None
 
-    def _query_raft(self) -> RaftMember:
-        return query_member(self._config.raft_address, timeout=_TIMEOUT_S)
+    def _read_raft_term(self) -> int | None:
+        """Without a response, return None. A new cluster has no guard yet and another Raft port, so return 0 there."""
+        try:
+            member = self._raft.query()
+        except RaftProbeError:
+            member = None
+        if member:
+            return member.term
+        return None if self._is_guarded() else 0
 
-    def _still_leads(self, previous: _Confirmation, member: RaftMember | None) -> bool:
+    def _still_leads(self, previous: _Confirmation) -> bool:
         if time.monotonic() - previous.at > SLOW_RPC_GRACE_S:
             return False
         if previous.role is Mode.SINGLE:
             return True
+        member = self._raft.query()
         if not member or member.term != previous.term:
             return False
         # A leader that is cut off steps down without a new term. Within its term, it can know no other leader.
-        return not has_no_leader(self._config.raft_address, member.node_id, timeout=_TIMEOUT_S)
+        try:
+            return not has_no_leader(self._config.raft_address, member.node_id, timeout=_STEP_DOWN_TIMEOUT_S)
+        except RaftTimeoutError:
+            return True  # a member that has stepped down has nothing to write
 
     def _is_guarded(self) -> bool:
         return bool(self._config.raft_logs) and os.path.isdir(guard_directory(self._config.unit))
 
     def _is_ready_without_block(self, term: int) -> bool:
+        if self._is_guarded() and _read_term(self._config, CLEARED_TERM) != term:
+            return False
+        # Peered execution clients lose no transaction, and keep serving reads while no leader can produce.
+        proxy = read_proxy(self._config.unit)
+        if proxy and proxy.is_peered:
+            return True
         if self._config.waits_for_block and not self._is_paused():
-            # Peered execution clients lose no transaction, and keep serving reads while no leader can produce.
-            proxy = read_proxy(self._config.unit)
-            if not proxy or not proxy.is_peered:
-                return False
-        return not self._is_guarded() or _read_term(self._config, CLEARED_TERM) == term
+            return False
+        return not self._waits_for_clock()
+
+    def _waits_for_clock(self) -> bool:
+        """Return whether the node has to wait, as ev-node does, until its clock has reached the newest block's time."""
+        with contextlib.suppress(RpcError):
+            time_ns = NodeClient(self._config.rpc_address, timeout=_TIMEOUT_S).block(0)["time_ns"]
+            return bool(time_ns / 1e9 > time.time() + _MAX_CLOCK_WAIT_S)
+        return False
 
     def _has_produced(self, term: int) -> bool:
-        if self._is_guarded() and _read_term(self._config, PRODUCING_TERM) == term:
-            return True
-        return bool(NodeClient(self._config.rpc_address, timeout=_TIMEOUT_S).block(0)["time_ns"] > self._seen_at_ns)
+        """Ask the guard. It may be down or unable to read the Raft log, so a higher block counts too."""
+        logged = 0
+        if self._is_guarded():
+            if _read_term(self._config, PRODUCING_TERM) == term:
+                return True
+            logged = read_height(guard_directory(self._config.unit), LOGGED_HEIGHT)
+        height = NodeClient(self._config.rpc_address, timeout=_TIMEOUT_S).poll_height()
+        if self._inherited_height is None:
+            # After its election, a node may still store the last block of its predecessor.
+            self._inherited_height = max(height + 1, logged)
+        return height > self._inherited_height
 
 
 def _read_term(config: WatchConfig, name: str) -> int:

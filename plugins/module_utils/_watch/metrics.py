@@ -11,19 +11,20 @@ import contextlib
 import os
 import typing as t
 
-from .._da_monitor import access as da_monitor
-from .._da_monitor.backoff import read_backoff
 from .._member import disks
 from .._member.guard_state import CANNOT_KILL, UNGUARDED_HEIGHT, guard_directory, read_height, read_status
 from .._member.maintenance import is_kept_stopped
 from .._member.node_memory import read_node_memory
-from .._member.proxy_probe import is_serving
-from .._member.service_probe import SLOW_S
+from .._member.rules_record import read_record
 from .._node.da_progress import included_height, submitted_height
 from .._node.execution import ExecutionClient
 from .._node.raft_probe import query_member
 from .._node.rpc import NodeClient
-from .._system import lock
+from .._proxy.proxy_probe import is_serving
+from .._proxy.service_probe import SLOW_S
+from .._records import lock
+from .._self_repair import access as da_monitor
+from .._self_repair.backoff import read_backoff
 from .._system.daemon import VERSION
 from .._system.duties import read_failed_duties
 from .._system.errors import HaError, printable
@@ -35,10 +36,12 @@ if t.TYPE_CHECKING:
     from .._member.history import History
     from .client_probe import ClientProbe
     from .config import WatchConfig
+    from .link_probe import LinkProbe
     from .reach_probe import ReachProbe
 
 _RPC_TIMEOUT_S = 1.0
 _TOTAL_TIMEOUT_S = 3.0  # Prometheus times out after 5 s
+_RAFT_TIMEOUT_S = 2.5  # the response waits for up to two flushes, and self-repair for 3 s
 _CHECKPOINT_INTERVAL = 100
 """The hash of every block at a multiple of this height is a metric: if it differs between members, they have forked."""
 _READ_ERRORS = (HaError, OSError, ValueError, KeyError, TypeError, AttributeError)
@@ -65,13 +68,14 @@ HELP = {
     "raft_term": "Raft term; increases with each election.",
     "raft_index": "Last index in the Raft log. A member can have all blocks and still lack entries of the log.",
     "maintenance": "1 if this member is stopped for maintenance, or by a halt of the chain.",
-    "proxy_serving": "1 if requests through this member's client proxy get an answer from the leader's application.",
+    "proxy_serving": "1 if requests through this member's proxy get an answer, and it is not cut off from the cluster.",
     "clients_unanswered_seconds": "For how long such requests have got no answer, not counting planned holds.",
     "can_serve_clients": "1 if this member's own proxy and application answer, as they must if it leads.",
     "client_transfer_term": "With self-repair: the term in which another member took over this one's failing clients.",
     "port_reachable": "0 if this member's last two connections to this port of another member have failed.",
     "client_up": "1 if the execution client responds.",
     "client_height": "Height of the execution client's latest block.",
+    "client_rules": "First 48 bits of the digest of the chain rules that the execution client has loaded.",
     "fork_height": "Latest height at which this member's block is not the parent of the next block, 0 if none.",
     "guard_seconds": "Unix time at which this member's guard last read the Raft log.",
     "guard_raft_log_readable": "1 if this member's guard can read the Raft log that the node writes.",
@@ -87,6 +91,7 @@ def render_metrics(
     history: History | None = None,
     clients: ClientProbe | None = None,
     reach: ReachProbe | None = None,
+    link: LinkProbe | None = None,
 ) -> str:
     """Return the member's metrics in Prometheus' text format, without those that could not be read.
 
@@ -123,7 +128,7 @@ def render_metrics(
         return {"memory_anonymous_bytes": found.anonymous, "memory_available_bytes": found.available}
 
     def raft() -> dict[str, t.Any]:
-        member = query_member(config.raft_address)
+        member = query_member(config.raft_address, timeout=_RAFT_TIMEOUT_S)
         return {"raft_term": member.term, "raft_index": member.last_index}
 
     def guard() -> dict[str, t.Any]:
@@ -139,6 +144,8 @@ def render_metrics(
     def proxy() -> dict[str, t.Any]:
         unanswered_s = max(clients.read_unanswered_s().values(), default=None) if clients else None
         serving = (unanswered_s or 0) < SLOW_S and is_serving(config.unit)
+        if serving and link and link.is_cut_off:
+            serving = False
         found = {
             "proxy_serving": serving,
             "clients_unanswered_seconds": unanswered_s,
@@ -160,6 +167,9 @@ def render_metrics(
         newest = ExecutionClient(str(config.execution_rpc), timeout=_RPC_TIMEOUT_S).block(None)
         return {"client_up": 1, "client_height": newest["height"]}
 
+    def rules() -> dict[str, t.Any]:
+        return {"client_rules": read_record(config.unit).fingerprint}
+
     def read_part(read: t.Callable[[], dict[str, t.Any]]) -> dict[str, t.Any]:
         try:
             return {name: value for name, value in read().items() if value is not None}
@@ -170,6 +180,8 @@ def render_metrics(
         return {"leader": int(read_role(config) is not None)}
 
     parts = [role, node, da, da_access, memory, raft, guard, guard_raft_log, proxy, repair, run_lock, suspension]
+    if config.execution_rpc or config.has_execution_client:
+        parts.append(rules)
     if config.execution_rpc:
         values["client_up"] = 0
         parts.append(client)

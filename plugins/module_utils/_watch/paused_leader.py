@@ -15,10 +15,10 @@ import logging
 import math
 import typing as t
 
-from .._da_monitor.pause_probe import FAILS, WORKS, read_result
 from .._node.http_client import HttpError, request
 from .._node.pending_limit import SETTING, find_paused_height
 from .._node.rpc import NodeClient, RpcError
+from .._self_repair.pause_probe import FAILS, WORKS, read_result
 from .._system.host_port import host_of, join_address
 from .._system.wait import SYSTEM_CLOCK, Clock
 from .config import WatchConfig

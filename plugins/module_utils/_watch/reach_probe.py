@@ -7,7 +7,7 @@
 from __future__ import annotations
 
 from .._facts.reach import MemberPort, list_ports, read_reach
-from .._member.client_proxy import read_proxy
+from .._proxy.client_proxy import read_proxy
 from .._types.mode import Mode
 from .config import WatchConfig
 from .leader import read_mode

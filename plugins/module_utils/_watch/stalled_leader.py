@@ -16,8 +16,8 @@ import logging
 import math
 import typing as t
 
-from .._member.leader_events import ELECTION
-from .._member.successor import Successors
+from .._election.leader_events import ELECTION
+from .._election.successor import Successors
 from .._node.execution import ExecutionClient
 from .._node.lag import MAX_LAG_BLOCKS
 from .._node.raft_probe import query_member, trigger_election
@@ -26,6 +26,7 @@ from .._system.errors import HaError
 from .._system.wait import SYSTEM_CLOCK, Clock
 from .admission import Admission
 from .paused_leader import Pause
+from .slow_disk import ENTRIES_PER_BLOCK
 
 POLL_INTERVAL_S = 0.5
 _GRACE_S = 6.0
@@ -55,6 +56,40 @@ class Cluster(t.NamedTuple):
     block_time_s: float
 
 
+class _LogProgress:
+    """Follows the Raft entries of a late block. On slow disks, they take longer together than a stall may last.
+
+    Further entries are no progress: a leader that fails at each attempt keeps writing barriers.
+    """
+
+    def __init__(self, addresses: t.Sequence[str], clock: Clock) -> None:
+        """``addresses``: the members' Raft ports. If one waits for its disk, the next has about the same log."""
+        self._addresses, self._clock = addresses, clock
+        self._indexes: list[int] = []
+        self.grown_at = -math.inf
+
+    def reset(self) -> None:
+        self._indexes = []
+        self.grown_at = -math.inf
+
+    def poll(self) -> None:
+        index = self._read_index()
+        if index is None:
+            return
+        if not self._indexes:
+            self._indexes.append(index)
+        # A new leader writes one more entry.
+        elif self._indexes[-1] < index <= self._indexes[0] + ENTRIES_PER_BLOCK + 1:
+            self._indexes.append(index)
+            self.grown_at = self._clock.monotonic()
+
+    def _read_index(self) -> int | None:
+        for address in self._addresses:
+            with contextlib.suppress(HaError):
+                return query_member(address).last_index
+        return None
+
+
 class StalledLeaderMonitor:
     """Monitors the local node. Call ``poll`` every ``POLL_INTERVAL_S`` seconds."""
 
@@ -70,6 +105,7 @@ class StalledLeaderMonitor:
         has_early_clients: t.Callable[[], bool] = lambda: False,
         admission: Admission | None = None,
         check_pause: t.Callable[[int], Pause | None] = lambda _height: None,
+        raft_address: str | None = None,
     ) -> None:
         self._admission, self._check_pause = admission or Admission(clock), check_pause
         self._is_lazy, self._has_early_clients = is_lazy, has_early_clients
@@ -78,6 +114,7 @@ class StalledLeaderMonitor:
         self._heights = (0, 0)
         """This node's height, and the highest one that it knows of, which is 0 while new blocks keep arriving."""
         self._grown_at = self._elected_at = self._healthy_at = clock.monotonic()
+        self._log = _LogProgress([raft_address, *cluster.others] if raft_address else [], clock)
         self._longest_s = self._slowest_s = 0.0
         """The longest recent block interval, and the longest that was no outage."""
         self._triggered_at, self._triggered_heights, self._backoff_s = -math.inf, self._heights, 0.0
@@ -100,6 +137,7 @@ class StalledLeaderMonitor:
         stalled_s = now - max(self._grown_at, self._elected_at)
         if stalled_s <= block_time_s:
             self._healthy_at = now
+            self._log.reset()
             return
         cause = self._find_cause()
         if not cause and (pause := self._check_pause(height)):
@@ -121,7 +159,9 @@ class StalledLeaderMonitor:
                     (self._elected_at - self._grown_at) / len(self._cluster.others), 2 * self._backoff_s, _MAX_BACKOFF_S
                 )
             timeout_s = max(timeout_s, 2 * self._cluster.block_time_s + _GRACE_S, stalled_before_s)
-            is_due = stalled_s >= timeout_s and not self._is_on_time(now)
+            self._log.poll()
+            is_writing = now - self._log.grown_at < timeout_s
+            is_due = stalled_s >= timeout_s and not is_writing and not self._is_on_time(now)
             if is_due and self._has_early_clients():
                 timeout_s += _PEER_WAIT_S
         if is_due and stalled_s >= timeout_s:
@@ -142,6 +182,7 @@ class StalledLeaderMonitor:
         self._slowest_s = max(slow_s, _SLOW_BLOCK_DECAY * self._slowest_s)
         self._longest_s = max(interval_s, _SLOW_BLOCK_DECAY * self._longest_s)
         self._heights, self._grown_at = heights, now
+        self._log.reset()
 
     def _transfer_leadership(
         self, now: float, stalled_s: float, timeout_s: float, cause: str | None, candidates: t.Sequence[str]

@@ -24,7 +24,7 @@ from pathlib import Path
 from ansible import constants as C
 from ansible.utils.display import Display
 
-from ...module_utils._system.lock import EXPIRY_S, RENEWAL_INTERVAL_S, wait_for_flock
+from ...module_utils._records.lock import EXPIRY_S, RENEWAL_INTERVAL_S, wait_for_flock
 from ...module_utils._system.wait import SYSTEM_CLOCK, Clock, wait_until
 from .._run.controller import gone
 

@@ -15,9 +15,8 @@ from .remote import execute, member_options, require_no_log, secrets_hidden
 
 
 class MemberAction(ActionBase):
-    """Adds the options that identify this host's member, and those of ``secret_options``, and runs ``MODULE``."""
+    """Adds the options that identify this host's member, and those of ``secret_options``, and runs the module."""
 
-    MODULE: t.ClassVar[str]
     NO_LOG_STATES: t.ClassVar[tuple[str, ...]] = ()
     """The states whose task has secrets in its own arguments."""
 
@@ -35,7 +34,7 @@ class MemberAction(ActionBase):
             require_no_log(self)
         with secrets_hidden(run):
             options.update(self.secret_options(run, state))
-        result.update(execute(self, module_name=self.MODULE, module_args={**options, **arguments}, task_vars=task_vars))
+        result.update(execute(self, module_args={**options, **arguments}, task_vars=task_vars))
         if result.get("failed") and result.get("msg"):
             result["msg"] = run.settings.hide(result["msg"])  # it may quote the node
         return result

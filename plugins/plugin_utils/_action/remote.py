@@ -226,12 +226,12 @@ def call(
 
 def member_options(run: Run, cluster: Cluster | None = None) -> dict[str, t.Any]:
     """Return what identifies the task's host as a member, by default of the cluster that discovery has described."""
-    chain, own = run.chain, (run.results.get(Result.DISCOVERY_SELF, run.host) or {}).get("sequencer") or {}
+    chain, own = run.chain, (run.results.get(Result.DISCOVERY_SELF, run.host) or {}).get("sequencer")
     # They are read from the running process, and the sequencer's may have been stopped.
-    ports = {"client_ports": own["client_ports"]} if own.get("client_ports") else {}
+    ports = {"client_ports": own["client_ports"]} if own and own.get("client_ports") else {}
     return {
         # A halt can end without the sequencer's host.
-        "profile": {**(chain["sequencer"] or own), **ports, **member_settings(run)},
+        "profile": {**(chain["sequencer"] or own or {}), **ports, **member_settings(run)},
         "cluster": cluster or chain["cluster"],
         "name": run.host,
         "run": chain["run"],

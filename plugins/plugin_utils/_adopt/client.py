@@ -20,9 +20,10 @@ from ...module_utils._system.host_port import split_address
 from ...module_utils._system.paths import ADOPTED_CLIENT_MARK
 from ...module_utils._system.unit_writer import Command, Units, Value, Variable, Words
 from ...module_utils._types.adoption import ClientFacts, HelperFacts
+from .._config.secret_arguments import PEER_FLAGS, replace_client_secrets, replace_secrets
+from .cluster_flags import with_cluster_flags
 from .network import Network
 from .required_changes import RequiredChanges
-from .secret_arguments import PEER_FLAGS, replace_client_secrets, replace_secrets
 
 _SECRET_VARIABLE = "CLIENT_SECRET"
 _LOG_DIRECTORY = "logs"  # below the data directory; geth and reth create it
@@ -74,6 +75,8 @@ class Client(t.NamedTuple):
     """Process id and start time."""
     old_rpc_address: str
     helpers: Sequence[Helper]
+    flag_changes: Sequence[str] = ()
+    """Each is the beginning of a sentence, such as "Add --flag to"."""
 
     def request(self, url: str) -> dict[str, object]:
         """Return the input of the module. ``url`` is the client's JSON-RPC URL on the host."""
@@ -119,14 +122,16 @@ class Client(t.NamedTuple):
         return (self, *self.helpers)
 
 
-def plan_client(facts: ClientFacts, node_unit: str, required: RequiredChanges, rpc_port: int = 0) -> Client:
+def plan_client(
+    facts: ClientFacts, node_unit: str, required: RequiredChanges, rpc_port: int = 0, *, hides_admin: bool = False
+) -> Client:
     """Return the unit for a client; ClientStaysError if it cannot leave its container.
 
     ``required`` gets the ports to publish first. ``rpc_port`` is the port at which the node uses its JSON-RPC.
     """
     if facts["stays"]:
         raise ClientStaysError(facts["stays"])
-    return _Planner(facts, f"{node_unit}-client", required).client(rpc_port)
+    return _Planner(facts, f"{node_unit}-client", required).client(rpc_port, hides_admin=hides_admin)
 
 
 def _refuse_expandable(subject: str, path: str) -> None:
@@ -146,7 +151,7 @@ class _Planner:
         self._ports: dict[int, tuple[str, int]] = {}
         self._http_port = 0
 
-    def client(self, rpc_port: int) -> Client:
+    def client(self, rpc_port: int, *, hides_admin: bool) -> Client:
         process = self._origin["process"]
         flags = [self._with_host_path(flag) for flag in parse_flags(process["arguments"][1:])]
         # The migration trusts the unit, so it must find no value there that was not checked above.
@@ -156,7 +161,7 @@ class _Planner:
                 "of another flag"
             )
         flags = self._with_host_addresses(flags)
-        words = [word for flag in flags for word in flag.arguments]
+        words, flag_changes = with_cluster_flags(flags, self._facts.get("known_flags", ()), hides_admin=hides_admin)
         arguments, variables = replace_client_secrets(words, _SECRET_VARIABLE)
         helpers = [self._helper(helper, number) for number, helper in enumerate(self._facts["helpers"], 1)]
         helper_ports = {port for helper in self._facts["helpers"] for port in helper["ports"]}
@@ -187,6 +192,7 @@ class _Planner:
             process=(process["pid"], process["started"]),
             old_rpc_address=f"127.0.0.1:{rpc_port if rpc_port in helper_ports else self._http_port}",
             helpers=helpers,
+            flag_changes=flag_changes,
         )
 
     def _helper(self, facts: HelperFacts, number: int) -> Helper:

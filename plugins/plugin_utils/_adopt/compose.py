@@ -12,10 +12,10 @@ import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._adopt.compose import DEFAULT_NAMES, absolute_files, is_default, override_path
+from ...module_utils._types.compose import Services
 from ...module_utils._types.strays import Container
+from .compose_yaml import render
 
-_MAX_INLINE_CHARACTERS = 70
-_OPTIONAL = "{condition: service_started, required: false}"
 _RUN_OPTIONS = {"ports": "--publish", "extra_hosts": "--add-host"}
 
 
@@ -27,69 +27,72 @@ class _Project(t.NamedTuple):
 
 
 class ComposeChanges:
-    """The projects are listed in the order of their first change."""
+    """Keys to set for containers. The projects are listed in the order of their first change."""
 
     def __init__(self) -> None:
         self._containers: dict[str, Container] = {}
-        self._lists: dict[str, dict[str, list[str]]] = {}
-        self._mappings: dict[str, dict[str, dict[str, str]]] = {}
-        self._values: dict[str, dict[str, str]] = {}
+        self._keys: dict[str, dict[str, t.Any]] = {}
+        self.secrets: dict[str, str] = {}
+        """The values of the variables that stand for secrets in these keys."""
 
     def __bool__(self) -> bool:
         return bool(self._containers)
 
     def add_items(self, container: Container, key: str, items: Sequence[str]) -> None:
-        self._lists.setdefault(self._register(container), {}).setdefault(key, []).extend(items)
+        self._register(container).setdefault(key, []).extend(items)
 
-    def is_set(self, container: Container, key: str) -> bool:
-        return key in self._lists.get(container["name"], {})
+    def keys_of(self, name: str) -> Mapping[str, t.Any]:
+        """Return what is set for the container with this name."""
+        return self._keys.get(name, {})
 
     def set_value(self, container: Container, key: str, value: str) -> None:
-        self._values.setdefault(self._register(container), {})[key] = value
+        self._register(container)[key] = value
 
     def set_variable(self, container: Container, name: str, value: str) -> None:
-        self._mappings.setdefault(self._register(container), {}).setdefault("environment", {})[name] = _quote(value)
+        self._register(container).setdefault("environment", {})[name] = value
 
     def add_optional_dependency(self, container: Container, service: str) -> None:
-        self._mappings.setdefault(self._register(container), {}).setdefault("depends_on", {})[service] = _OPTIONAL
+        dependency = {"condition": "service_started", "required": False}
+        self._register(container).setdefault("depends_on", {})[service] = dependency
 
-    def _register(self, container: Container) -> str:
+    def _register(self, container: Container) -> dict[str, t.Any]:
         self._containers.setdefault(container["name"], container)
-        return container["name"]
+        return self._keys.setdefault(container["name"], {})
+
+    def list_outsiders(self) -> list[str]:
+        """Return the containers that Docker Compose has not created."""
+        return [name for name, container in self._containers.items() if not _has_docker_project(container)]
+
+    def by_project(self) -> dict[str, Services]:
+        """Return the changes by the name of their project, without those of outsiders."""
+        projects: dict[str, dict[str, Mapping[str, t.Any]]] = {}
+        for name, container in self._containers.items():
+            if _has_docker_project(container):
+                projects.setdefault(container["compose_project"], {})[container["compose_service"]] = self._keys[name]
+        return dict(projects)
 
     def format(self, instruction: str) -> list[str]:
         """Return the blocks. ``instruction`` is the line before each, with ``{}`` in place of the file."""
-        projects: dict[_Project, list[str]] = {}
+        projects: dict[_Project, dict[str, Mapping[str, t.Any]]] = {}
         without_project = []
         for name, container in self._containers.items():
             if container.get("compose_service"):
-                projects.setdefault(_find_project(container), []).extend(self._format_service(container))
+                projects.setdefault(_find_project(container), {})[container["compose_service"]] = self._keys[name]
             elif options := " ".join(self._list_run_options(name)):
                 without_project.append(f"Recreate container {name} with these additional options: {options}")
         lines = []
         for project, services in projects.items():
-            lines += [instruction.format(project.path), "services:", *services, "Then run:", project.command]
+            block = render({"services": services}).splitlines()
+            lines += [instruction.format(project.path), *block, "Then run:", project.command]
         return [*lines, *without_project]
 
-    def _format_service(self, container: Container) -> Iterator[str]:
-        name = container["name"]
-        yield f"  {container['compose_service']}:"
-        for key, items in self._lists.get(name, {}).items():
-            inline = f"    {key}: [{', '.join(map(_quote, items))}]"
-            if len(inline) <= _MAX_INLINE_CHARACTERS:
-                yield inline
-            else:
-                yield f"    {key}:"
-                yield from (line for item in items for line in _format_item(item))
-        for key, value in self._values.get(name, {}).items():
-            yield f"    {key}: {_quote(value)}"
-        for key, entries in self._mappings.get(name, {}).items():
-            yield f"    {key}:"
-            yield from (f"      {entry}: {value}" for entry, value in entries.items())
-
     def _list_run_options(self, name: str) -> Iterator[str]:
-        for key, items in self._lists.get(name, {}).items():
-            yield from (f"{_RUN_OPTIONS[key]}={shlex.quote(item)}" for item in items)
+        for key, option in _RUN_OPTIONS.items():
+            yield from (f"{option}={shlex.quote(item)}" for item in self._keys[name].get(key, ()))
+
+
+def _has_docker_project(container: Container) -> bool:
+    return container["engine"] == "docker" and bool(container.get("compose_project") and container["compose_service"])
 
 
 def escape(text: str) -> str:
@@ -122,17 +125,6 @@ def disable_moved(
 
 def _is_in(container: Container, project: _Project) -> bool:
     return bool(container.get("compose_service")) and _find_project(container) == project
-
-
-def _format_item(item: str) -> list[str]:
-    if "\n" in item:
-        return ["      - |", *(f"        {line}" for line in item.splitlines())]
-    return [f"      - {_quote(item)}"]
-
-
-def _quote(text: str) -> str:
-    """Single quotes need no escapes in the JSON of Ansible's default output."""
-    return "'" + text.replace("'", "''") + "'"
 
 
 def _find_project(container: Container) -> _Project:

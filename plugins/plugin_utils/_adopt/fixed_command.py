@@ -5,15 +5,17 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 
+from ...module_utils._facts.client_unit import kind_of
 from ...module_utils._node.client_flags import IDLE_FLAG, LISTENERS, parse_flags
 from ...module_utils._system.unit_writer import Variable
 from ...module_utils._types.adoption import Program
 from ...module_utils._types.strays import Container
+from .._config.secret_arguments import replace_client_secrets
 from .compose import escape
 from .required_changes import RequiredChanges
-from .secret_arguments import replace_client_secrets
 
 _SECRET_VARIABLE = "COMMAND_SECRET"
 # reth dials its peers some milliseconds before IDLE_FLAG takes effect, so a nearby peer still gets no offer.
@@ -43,11 +45,12 @@ def fix_command(
 ) -> None:
     """``dials``: whether it is the side that opens the P2P connection."""
     edits = required.edits
-    if edits.is_set(container, "command"):
+    if "command" in edits.keys_of(container["name"]):
         return
     flag = [f"--{IDLE_FLAG}"] if lacks_idle_flag(program) else []
-    prefix = f"{container['compose_service']}_{_SECRET_VARIABLE}".upper().replace("-", "_").replace(".", "_")
-    words, _secrets = replace_client_secrets([*arguments, *flag], prefix)
+    prefix = re.sub(r"^\d|\W", "_", f"{container['compose_service']}_{_SECRET_VARIABLE}".upper())
+    words, secrets = replace_client_secrets([*arguments, *flag], prefix)
+    edits.secrets.update(secrets)
     port = _find_admin_port(program) if dials else None
     wrapper = ["sh", "-c", RECONNECT_SCRIPT.replace("PORT", port)] if port else []
     edits.add_items(container, "entrypoint", [escape(word) for word in (*wrapper, program["path"])])
@@ -57,14 +60,17 @@ def fix_command(
             edits.set_value(container, key, escape(value))
     for previous, word in zip(["", *words], words, strict=False):
         if isinstance(word, Variable):
-            required.add_manual_step(
+            required.add_note(
                 f"Before you recreate {container['name']}, set {word.name} in its project's .env file to the value of "
                 f"its {word.text.rstrip('=') or previous}."
             )
-    if dials and program["has_idle_flag"] and not port:
-        required.add_manual_step(
-            f"Send no transactions to {container['name']} while you make these changes. Without curl and the admin "
-            "API, it keeps them to itself after its restart. See docs/migrate/full-nodes.md#stuck-transactions"
+    kind = kind_of(program["path"])
+    # Also with the script, because some versions do not save their pool.
+    if dials and kind and kind.word == "reth":
+        required.add_note(
+            f"Send no transactions to {container['name']} while you make these changes, and wait until its pool is "
+            f"empty. At its restart, it may lose them{'' if port else ', or keep them to itself'}. See "
+            "docs/migrate/full-nodes.md#stuck-transactions"
         )
 
 

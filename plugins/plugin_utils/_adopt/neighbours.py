@@ -28,8 +28,8 @@ _CONTAINER_ID = re.compile(r"[0-9a-f]{12}")
 class _Source:
     """A container that moves. ``ports``: those at which others may reach it, including its sidecars'."""
 
-    def __init__(self, network: Network, ports: Collection[int]) -> None:
-        self.network, self.ports = network, ports
+    def __init__(self, network: Network, ports: Collection[int], required: RequiredChanges) -> None:
+        self.network, self.ports, self._required = network, ports, required
         self.name = network.container["name"]
 
     def build_pattern(self, neighbour: OtherContainer) -> re.Pattern[str]:
@@ -44,13 +44,20 @@ class _Source:
         matches = (match for text in texts for match in self.build_pattern(neighbour).finditer(text))
         return {(match["name"], int(match["port"])) for match in matches if int(match["port"]) in self.ports}
 
+    def expose(self, neighbour: OtherContainer, port: int) -> int:
+        """Have a port published for a neighbour, and return its number at the gateway."""
+        host_port = self.network.expose_to_containers(port)
+        is_peer = port in self.network.p2p_ports
+        self._required.expect_connection(neighbour["container"], self.network.gateway, host_port, is_peer=is_peer)
+        return host_port
+
     def rewrite(self, neighbour: OtherContainer, text: str) -> str:
         """Return a text with the gateway in place of the container, and have those ports published."""
 
         def replace(match: re.Match[str]) -> str:
             if int(match["port"]) not in self.ports:
                 return match[0]
-            port = self.network.expose_to_containers(int(match["port"]))
+            port = self.expose(neighbour, int(match["port"]))
             return f"/ip4/{self.network.gateway}/tcp/{port}" if match["multi"] else f"{self.network.gateway}:{port}"
 
         return self.build_pattern(neighbour).sub(replace, text)
@@ -68,7 +75,9 @@ def check_neighbours(
 
     ``networks``: those of the containers that move, each with the ports of its sidecars.
     """
-    sources = [_Source(network, {*network.own_ports(), *sidecar_ports}) for network, sidecar_ports in networks]
+    sources = [
+        _Source(network, {*network.own_ports(), *sidecar_ports}, required) for network, sidecar_ports in networks
+    ]
     planner = _Planner(required)
     for name in staying:
         views = [
@@ -150,7 +159,7 @@ class _Planner:
         self, source: _Source, neighbour: OtherContainer, ports: Sequence[int], mentions: Collection[tuple[str, int]]
     ) -> None:
         container, network = neighbour["container"], source.network
-        exposed = {port: network.expose_to_containers(port) for port in ports}
+        exposed = {port: source.expose(neighbour, port) for port in ports}
         mentioned = {name for name, _port in mentions}
         names = [name for name in list_stable_names(network) if name not in neighbour["extra_hosts"]]
         is_by_name = mentioned <= {*names} and not {*list_stable_names(network)} & {*neighbour["extra_hosts"]}

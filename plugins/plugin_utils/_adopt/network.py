@@ -13,8 +13,9 @@ from __future__ import annotations
 import re
 import types
 import typing as t
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
+from ...module_utils._system.host_firewall import Firewall, list_allow_commands
 from ...module_utils._types.adoption import NetworkFacts
 from ...module_utils._types.strays import Container, PublishedPort
 from .required_changes import FIRST_PORT, RequiredChanges
@@ -183,8 +184,10 @@ class Network:
             # Unpublished, the unit would listen under the old number.
             self._required.publish(self.container, f"{'127.0.0.1:' if is_loopback else ''}{host_port}:{port}")
             if not is_loopback:
+                self._required.admit_containers(host_port)
                 return host_port
         self._required.publish(self.container, f"{self.gateway}:{host_port}:{port}")
+        self._required.admit_containers(host_port)
         return host_port
 
     def expose_to_host(self, port: int) -> str:
@@ -281,14 +284,38 @@ class Network:
             )
 
 
-def describe_firewall(networks: Sequence[Network]) -> Iterator[str]:
-    """Yield the plan's step for the ports that other hosts and containers connect to."""
-    listeners = [address for network in networks for address in network.listeners.values()]
+def describe_firewall(networks: Sequence[Network], forwards: Iterable[str], firewall: Firewall | None) -> Iterator[str]:
+    """Yield the plan's step for the ports that other hosts and containers connect to.
+
+    With a known firewall, the run refuses instead.
+    """
+    if firewall:
+        return
+    listeners = [*(address for network in networks for address in network.listeners.values()), *forwards]
     if public := [address for address in listeners if not address.startswith("127.0.0.1:")]:
         yield (
             f"Before you apply this plan, allow connections to {', '.join(public)} in the host's firewall, if it has "
             "one: published container ports bypass ufw and firewalld, but the ports of a systemd unit do not."
         )
+
+
+def find_firewall_refusal(networks: Sequence[Network], firewall: Firewall | None, unruled: Iterable[int]) -> str:
+    """Return why clients on other hosts would be cut off, or an empty string. Peers are awaited after the move."""
+    served = {
+        int(address.rpartition(":")[2])
+        for network in networks
+        for port, address in network.listeners.items()
+        if port not in network.p2p_ports and not address.startswith("127.0.0.1:")
+    }
+    ports = sorted(served & {*unruled})
+    if not ports:
+        return ""
+    problem = (
+        f"Other hosts reach TCP port {', '.join(map(str, ports))}, because Docker bypasses {firewall}. A unit does "
+        "not, and there is no rule for that port. A rule for fewer sources, or one that denies, will do too."
+    )
+    commands = list_allow_commands(firewall, ports, ())
+    return "\n".join([problem, "To keep it open, run as root on this host:", *commands, "Then run the playbook again."])
 
 
 def _is_tcp4(binding: PublishedPort) -> bool:

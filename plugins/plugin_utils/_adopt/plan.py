@@ -17,7 +17,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from urllib.parse import urlsplit
 
 from ...module_utils._facts import origin as _origin
-from ...module_utils._member.store import member_path
+from ...module_utils._member.store import sibling_path
 from ...module_utils._node import flags
 from ...module_utils._system import unit_writer
 from ...module_utils._system.errors import HaError, printable
@@ -30,13 +30,13 @@ from .._config import effective as _effective
 from .._config import node_yaml as _node_yaml
 from .._config.effective import Setting
 from .._config.node_paths import node_paths
+from .._config.secret_arguments import replace_secrets
 from .._findings.typed_command import typed_command
 from .._run.addresses import host_and_port
 from .client import Client, ClientStaysError, plan_client
 from .neighbours import check_neighbours
-from .network import Network, describe_firewall
-from .required_changes import RequiredChanges
-from .secret_arguments import replace_secrets
+from .network import Network, describe_firewall, find_firewall_refusal
+from .required_changes import ChangesRequiredError, RequiredChanges
 from .surroundings import list_staying, plan_surroundings
 
 # An absolute path, but not a multiaddress such as /ip4/0.0.0.0/tcp/7676.
@@ -44,6 +44,7 @@ _PATH = re.compile(r"/(?!(?:ip4|ip6|dns|dns4|dns6|dnsaddr)/).")
 _CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 _SETTING_NAME = re.compile(r"[a-z0-9_.-]+")
 _SECRET_VARIABLE = "EVNODE_SECRET"
+_PROXY_ENDS = "The client proxy then has no node, so its RPC port and any load balancer stop serving clients."
 _MIGRATE = f"run {typed_command()} to migrate"
 
 
@@ -54,6 +55,10 @@ class Target(t.NamedTuple):
     user: str
     home: str
     health_timeout: float
+    hides_admin: bool = False
+    """Whether the members will serve the execution client's RPC to the network."""
+    publishes_ports: bool = False
+    """Whether to publish a port under another number, rather than leave the execution client in its container."""
 
 
 class Plan(t.NamedTuple):
@@ -68,7 +73,9 @@ class Plan(t.NamedTuple):
     unit_texts: t.Mapping[str, str] = types.MappingProxyType({})
     """All new units by name, including those of the execution client and its sidecars."""
     compose: t.Sequence[str] = ()
-    """What to change in the Compose files: for each project, a sentence, the lines and a command."""
+    """What the operator has to change in the Compose files: for each project, a sentence, the lines and a command."""
+    firewall_refusal: str = ""
+    """It is shown together with the result of the containers' test, so that one refusal has all commands."""
 
 
 def target(unit: str, overrides: Mapping[str, object], health_timeout: float) -> Target:
@@ -117,8 +124,9 @@ def _plan_undo(adoption: Adopted | None, unit: str) -> Plan:
         f"Rename {adoption['after']} back to {adoption['before']}. All blocks are kept.",
         *([_describe_client_undo(adoption["client"])] if "client" in adoption else []),
         f"Start {adoption['old']} again.",
+        *([_PROXY_ENDS] if adoption.get("has_proxy") else []),
     ]
-    return Plan(steps, f"{unit} runs the sequencer.", "", _fingerprint(steps), compose=compose)
+    return Plan(steps, f"{unit} runs the sequencer.", "", fingerprint_of(steps), compose=compose)
 
 
 def _describe_client_undo(client: AdoptedClient) -> str:
@@ -156,7 +164,7 @@ def outcome(result: MoveEnd, unit: str) -> str:
     return f"The sequencer runs as before, in {result['old']}.{reason}{downtime}"
 
 
-def _fingerprint(shown: object) -> str:
+def fingerprint_of(shown: object) -> str:
     return hashlib.sha256(json.dumps(shown, sort_keys=True).encode()).hexdigest()[:16]
 
 
@@ -177,12 +185,17 @@ def _plan_command(facts: AdoptFacts, target: Target) -> _Command:
     command = _Command(facts, target)
     if not command.required:
         return command
-    if command.client and command.client.network and command.client.network.port_problems:
+    if (
+        not target.publishes_ports
+        and command.client
+        and command.client.network
+        and command.client.network.port_problems
+    ):
         ports = ", ".join(command.client.network.port_problems)
         without_client = _Command(facts, target, client_stays=f"it cannot listen on the host's {ports}")
         if not without_client.required:
             return without_client
-    raise HaError(command.required.format())
+    raise ChangesRequiredError(command.required)
 
 
 def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
@@ -208,7 +221,7 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         *(f"Copy {source}, which the node reads, to {path}." for source, path in command.files.items()),
         *(_client_steps(client) if client else []),
         *(command.network.steps() if command.network else []),
-        *describe_firewall(command.networks),
+        *describe_firewall(command.networks, surroundings.forwards, facts.get("firewall")),
         *([f"Stop serving {', '.join(lost)}, because a unit has one address for each port."] if lost else []),
         f"Stop {old} with SIGTERM right after a block" + (", and keep it from starting at boot." if container else "."),
         f"Rename {origin['home_on_host']} to {target.home} (no data is copied), and start {target.unit}.service.",
@@ -220,7 +233,6 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         *filter(None, [command.client_stays]),
         f"If the unit produces no block, roll back and restart {old} with the same block store.",
         *surroundings.describe_forwards(),
-        *surroundings.compose,
     ]
     request = {
         "pid": process["pid"],
@@ -248,7 +260,7 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
     }
     components = client.components if client else ()
     unit_texts = {target.unit: unit_text, **{component.unit: component.unit_text for component in components}}
-    fingerprint = _fingerprint([steps, unit_texts])
+    fingerprint = fingerprint_of([steps, unit_texts])
     more = ", plus the time that the execution client needs to stop and start" if client else ""
     steps.append(f"Expected downtime: about {block_time + 1:.0f} s{more}.")
     secrets = {
@@ -256,7 +268,8 @@ def _build_plan(facts: AdoptFacts, target: Target) -> Plan:
         **{name: text for component in components for name, text in component.variables.items()},
     }
     sentence = f"The sequencer runs in {old}."
-    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, surroundings.compose)
+    refusal = find_firewall_refusal(command.networks, facts.get("firewall"), facts.get("unruled_ports", ()))
+    return Plan(steps, sentence, unit_text, fingerprint, request, secrets, unit_texts, surroundings.compose, refusal)
 
 
 def _client_steps(client: Client) -> list[str]:
@@ -275,6 +288,7 @@ def _client_steps(client: Client) -> list[str]:
         ),
         *(f"Copy {source}, which the execution client reads, to {path}." for source, path in client.files.items()),
         *([f"Configure the execution client to listen on {listeners}."] if listeners else []),
+        *(f"{change} the execution client's command line." for change in client.flag_changes),
         *(f"Configure the execution client to write to {new} instead of {old}." for old, new in client.outputs.items()),
         *(
             f"Install container {helper.name}, which shares the client's network, as {helper.unit}.service, with the "
@@ -600,7 +614,8 @@ def _client(
         return None
     if stays:
         raise ClientStaysError(stays)
-    return plan_client(client, target.unit, required, urlsplit(flags.execution_url(application) or "").port or 0)
+    rpc_port = urlsplit(flags.execution_url(application) or "").port or 0
+    return plan_client(client, target.unit, required, rpc_port, hides_admin=target.hides_admin)
 
 
 def _describe_staying_client(facts: AdoptFacts, reason: str) -> str:
@@ -623,7 +638,7 @@ def _unit_text(target: Target, command: _Command, arguments: Sequence[str | Vari
                 # Without its blocks, for example if their disk is not mounted, the node would start a new chain with
                 # the same key. One of the two paths must have them: a member's block store is at the second.
                 ("ConditionDirectoryNotEmpty", f"|{store}"),
-                ("ConditionDirectoryNotEmpty", f"|{member_path(store)}"),
+                ("ConditionDirectoryNotEmpty", f"|{sibling_path(store)}"),
                 ("StartLimitIntervalSec", "0"),
             ],
             "Service": [

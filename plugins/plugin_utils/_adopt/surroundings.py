@@ -9,6 +9,7 @@ import typing as t
 from collections.abc import Iterator, Sequence
 
 from ...module_utils._types.adoption import AdoptFacts, OtherContainer
+from ...module_utils._types.compose import Services
 from .client import Client
 from .compose import disable_moved
 from .neighbours import list_stable_names
@@ -23,6 +24,7 @@ class Surroundings(t.NamedTuple):
     subnets: list[str]
     compose: list[str]
     compose_undo: list[str]
+    compose_edits: t.Mapping[str, Services]
 
     def describe_forwards(self) -> Iterator[str]:
         if not self.forwards:
@@ -75,6 +77,7 @@ def plan_surroundings(facts: AdoptFacts, client: Client | None, networks: Sequen
         subnets=sorted({subnet for network in networks for subnet in network.subnets}),
         compose=changes.format("Before the next 'docker compose up', merge this into {}:"),
         compose_undo=changes.format("Remove these entries from {}, and keep its others:"),
+        compose_edits={} if changes.list_outsiders() else changes.by_project(),
     )
 
 

@@ -8,7 +8,9 @@ from __future__ import annotations
 
 import typing as t
 
+from ...module_utils._adopt.record import ADOPTED
 from ...module_utils._types.clients import ClientHost
+from .._run.actions import ACTIONS
 from .._run.registered import Result
 from .._run.run import Run
 
@@ -18,18 +20,15 @@ Part = t.Literal["proxy", "peers"]
 
 
 def is_installed(run: Run, part: Part) -> bool:
-    return any(part in parts for parts in run.results.parts(Result.DISCOVERY_SELF, "client_path").values())
+    installed = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["client_path"])
+    return any(part in parts for parts in installed.values())
 
 
 def wants_peers(run: Run) -> bool:
-    """Peering restarts execution clients, so a cluster that was created without it has to ask for it."""
     profile = run.find_sequencer_profile()
     if not profile or not profile["execution"] or not run.settings.get("evnode_execution_peering"):
         return False
-    if _only_updates(run):
-        return is_installed(run, "peers")
-    is_migration = run.chain["state"] == "single" and not run.result(Result.ROLLBACK_OUTCOME)
-    return is_migration or run.settings.is_chosen("evnode_execution_peering") or is_installed(run, "peers")
+    return is_installed(run, "peers") or not _only_updates(run)
 
 
 def list_parts(run: Run) -> list[Part]:
@@ -47,5 +46,21 @@ def _only_updates(run: Run) -> bool:
     return run.chain["state"] == "single" and "repair" in run.tags.selected
 
 
+def precedes_cutover(run: Run) -> bool:
+    """Return whether this run prepares a new cluster. An existing one is never refused for what it already lacks."""
+    return run.chain["state"] in ("single", "regroup") and not is_action(run)
+
+
+def is_action(run: Run) -> bool:
+    return bool(run.tags.selected & ACTIONS.keys())
+
+
+def has_adopted_client(run: Run) -> bool:
+    """Return whether ``adopt`` has moved the execution client's ports to loopback, on the first sequencer's host."""
+    profile = run.find_sequencer_profile()
+    phases = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["adoption"]).values()
+    return bool(profile and profile["execution"] and ADOPTED in phases)
+
+
 def read_hosts(run: Run) -> dict[str, ClientHost]:
-    return {name: host for name, host in run.results.parts(Result.CLIENTS_READ, "host").items() if host}
+    return run.results.parts(Result.CLIENTS_READ, lambda each: each["host"])

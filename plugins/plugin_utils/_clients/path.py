@@ -7,30 +7,44 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from urllib.parse import urlsplit
 
-from ...module_utils._member.client_proxy import is_key_replacement_due
+from ...module_utils._proxy.client_proxy import is_key_replacement_due
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.host_facts import PortProbe
 from .._findings.finding import BLOCK, WARN, Finding, declare_rule, format_table, is_blocked, merge_equal
 from .._run.chain import Endpoint
+from .._run.client_unit import find_client_unit
 from .._run.registered import Result
 from .._run.run import Run
+from .balancers import check_balancers, describe_balancers
 from .hosts import MANUAL, list_parts, read_hosts
 from .peers import check_peers, plan_peers, will_be_peered
-from .proxy import PORT_NOT_NAMED, ProxyPlan, format_port_setting, plan_proxy, reserved_ports
+from .proxy import ProxyPlan, format_port_setting, plan_proxy, reserved_ports
+from .rpc_port import find_wanted
 
 FOLLOW_THE_LEADER = (
     "Clients must follow the leader: a follower accepts transactions, but does not include them until it leads."
 )
+_EXECUTION_CLIENT = "The execution client"
 PORT_FILTERED = declare_rule(
     "client-port-filtered",
     BLOCK,
     WARN,
     why="Each member's proxy connects to the client ports and the watch port of all members, and for a port on "
-    "loopback to their proxies. Execution clients connect to each other's P2P port; that one is only a warning.",
+    "loopback to their proxies. Self-repair needs the watch port too. Execution clients connect to each other's "
+    "P2P port; that one is only a warning.",
     evidence="a TCP connection from each member to every other one.",
     remedy="open that port between the members in all firewalls",
+)
+WATCH_PORT_IN_USE = declare_rule(
+    "watch-port-in-use",
+    BLOCK,
+    why="The watch service listens on `evnode_watch_port`, and two chains on one host cannot share that port.",
+    evidence="the host's listening sockets.",
+    message="Another process listens on TCP port {found}, which the watch service needs",
+    remedy="set evnode_watch_port so that it and the next port are free on all members",
 )
 
 
@@ -47,15 +61,17 @@ def build_request(run: Run) -> dict[str, t.Any]:
     is_unpeerable = peers is not None and "peer" not in read_hosts(run).get(run.host, {})
     return {
         "parts": [part for part in list_parts(run) if not (part == "peers" and is_unpeerable)],
-        "client_unit": run.settings.get("evnode_execution_service").removesuffix(".service"),
+        "client_unit": find_client_unit(run, run.host) or "",
         "reserved_ports": list(reserved_ports(run)),
-        "endpoints": [endpoint for endpoint in _endpoints(run) if endpoint["name"] != run.host],
+        "endpoints": [endpoint for endpoint in _endpoints(run, proxy) if endpoint["name"] != run.host],
         "has_cluster": run.chain["state"] != "single",
         "running": proxy.running,
         "proxy": proxy.spec,
         "host": read_hosts(run).get(run.host, {}).get("proxy"),
         "peers": peers,
         "can_route_local": _can_route_local(run),
+        "rpc": find_wanted(run),
+        "has_admin_to_remove": run.host in proxy.admin_restarts,
     }
 
 
@@ -87,40 +103,76 @@ def _proxy_ports(proxy: ProxyPlan, name: str) -> list[int]:
     return [*direct, *relay, proxy.spec["watch_port"]]
 
 
-def _endpoints(run: Run) -> Iterator[Endpoint]:
-    proxy, peer_ports = plan_proxy(run), _peer_ports(run)
+def _list_users(run: Run, proxy: ProxyPlan, peer_ports: Mapping[str, int], name: str) -> dict[int, str]:
+    """Return the ports of a member that the others need, each with the program that connects to it."""
+    peer_port = peer_ports.get(name) or peer_ports.get(run.sequencer)
+    users = {peer_port: _EXECUTION_CLIENT} if peer_port else {}
+    if run.settings.get("evnode_self_repair"):
+        users[run.settings.get("evnode_watch_port")] = "Self-repair"
+    return users | dict.fromkeys(_proxy_ports(proxy, name), "The client proxy")
+
+
+def _endpoints(run: Run, proxy: ProxyPlan) -> Iterator[Endpoint]:
+    peer_ports = _peer_ports(run)
     for name in read_hosts(run):
-        for port in filter(None, [*_proxy_ports(proxy, name), peer_ports.get(name) or peer_ports.get(run.sequencer)]):
+        for port in _list_users(run, proxy, peer_ports, name):
             yield {"name": name, "address": run.addresses[name], "port": port}
 
 
-def check_client_path(run: Run, future_clients: Collection[str]) -> Iterator[Finding]:
-    """Yield the results of preflight."""
+def list_blocked_probes(run: Run, targets: Collection[str]) -> Iterator[tuple[str, PortProbe]]:
+    """Yield each probe of one of ``targets`` that has not arrived, with its source.
+
+    A port without a listener refuses a probe that has arrived.
+    """
     proxy = plan_proxy(run)
-    yield from proxy.findings
-    yield from check_peers(run, future_clients)
     client_ports = proxy.spec["ports"] if proxy.spec else []
     listening = set(proxy.running) - set(_list_closed(run))
-    for name, probes in run.results.parts(Result.CLIENTS_PROBED, "ports").items():
+    for name, probes in run.results.parts(Result.CLIENTS_PROBED, lambda each: each["ports"]).items():
         for probe in probes:
-            target, port = probe["peer"], probe["port"]
-            is_listening = target in listening and port in client_ports
-            if probe["state"] == "open" or (probe["state"] == "refused" and not is_listening):
-                continue
-            user, severity = (
-                ("client proxy", BLOCK) if port in _proxy_ports(proxy, target) else ("execution client", WARN)
-            )
-            found = f"The {user} cannot reach TCP port {port} on {target} ({probe['reason']})"
-            yield PORT_FILTERED(name, f"a connection to port {port}", found, severity=severity)
+            is_listening = probe["peer"] in listening and probe["port"] in client_ports
+            has_arrived = probe["state"] == "open" or (probe["state"] == "refused" and not is_listening)
+            if probe["peer"] in targets and not has_arrived:
+                yield name, probe
+
+
+def check_client_path(run: Run, future_clients: Collection[str], targets: Collection[str]) -> Iterator[Finding]:
+    """Yield the results of preflight. ``targets``: the members for which a failed probe means a firewall."""
+    proxy = plan_proxy(run)
+    yield from proxy.findings
+    yield from _check_watch_port(run)
+    yield from check_peers(run, future_clients)
+    yield from check_balancers(run)
+    peer_ports = _peer_ports(run)
+    for name, probe in list_blocked_probes(run, targets):
+        target, port = probe["peer"], probe["port"]
+        user = _list_users(run, proxy, peer_ports, target).get(port, _EXECUTION_CLIENT)
+        severity = WARN if user == _EXECUTION_CLIENT else BLOCK
+        found = f"{user} cannot reach TCP port {port} on {target} ({probe['reason']})"
+        yield PORT_FILTERED(name, f"a connection to port {port}", found, severity=severity)
+
+
+def _check_watch_port(run: Run) -> Iterator[Finding]:
+    for name, host in read_hosts(run).items():
+        if host.get("is_watch_port_taken"):
+            port = run.settings.get("evnode_watch_port")
+            # Another chain's proxy has the port after its watch port.
+            remedy = f"{WATCH_PORT_IN_USE.remedy}, for example to {port + 2}"
+            yield WATCH_PORT_IN_USE(name, "a free port", str(port), remedy)
+
+
+def lacks_haproxy(run: Run) -> bool:
+    """Return whether the task's host needs the package."""
+    host = read_hosts(run).get(run.host, {}).get("proxy")
+    return bool(host and not host["has_haproxy"] and plan_proxy(run).spec)
 
 
 def require_client_path(run: Run) -> ClientPathCheck:
     """Raise HaError if the proxy must not be set up. Return the warnings that no preflight has shown."""
     proxy = plan_proxy(run)
-    findings = merge_equal([*proxy.findings, *check_peers(run, run.chain["joining"])])
+    findings = merge_equal([*proxy.findings, *_check_watch_port(run), *check_peers(run, run.chain["joining"])])
     if is_blocked(findings):
         raise HaError(f"The client proxy was not changed.\n{format_table(findings)}")
-    is_news = bool(findings) and not run.result(Result.PREFLIGHT_RESULT)
+    is_news = bool(findings) and not run.find_result(Result.PREFLIGHT_RESULT)
     return {
         "has_proxy": proxy.spec is not None,
         "needs_keys": bool(proxy.spec and not all(relay["key_digest"] for relay in proxy.spec["relays"].values())),
@@ -137,7 +189,8 @@ def describe_routing(run: Run, future_clients: Collection[str]) -> str:
     if spec := proxy.spec:
         sentences.append(
             f"A proxy on every member sends clients of TCP port {', '.join(map(str, spec['ports']))} to the leader, "
-            "and holds their requests while no member can take them. Open connections are reset once."
+            "and holds their requests while no member can take them. Open connections are reset once, and the "
+            "application then sees a member as the source of each request."
         )
         if run.chain["joining"]:
             sentences.append("A new host refuses clients until it has its proxy.")
@@ -147,17 +200,27 @@ def describe_routing(run: Run, future_clients: Collection[str]) -> str:
                 f"Requests for the loopback port {', '.join(map(str, proxy.relayed))} travel between the members' "
                 f"proxies on TCP port {relays}, with a key but unencrypted."
             )
-    sentences += [
-        f"{finding.message} To prevent that, {finding.remedy}."
-        for finding in proxy.findings
-        if finding.id == PORT_NOT_NAMED.id
-    ]
     if plan_peers(run) and not any(check_peers(run, future_clients)):
         sentences.append("The execution clients become peers, so each of them passes transactions on to the leader.")
     sentences = sentences or [f"{FOLLOW_THE_LEADER} See {MANUAL}"]
     if run.sequencer_profile["execution"]:
         sentences += _describe_execution_routes(run, proxy)
-    return " ".join(sentences)
+    return " ".join([*sentences, *describe_rpc_address(run)])
+
+
+def describe_rpc_address(run: Run) -> Iterator[str]:
+    """Yield what the run changes about the RPC port, the execution clients' APIs and the load balancers."""
+    wanted, proxy = find_wanted(run), plan_proxy(run)
+    if restarts := [name for name in proxy.admin_restarts if name not in run.chain["joining"]]:
+        yield (
+            f"The admin API is removed from the execution client of {', '.join(restarts)}, with a rolling restart at "
+            "the end of the run. The leader transfers leadership first."
+        )
+    installed = [host["proxy"].get("rpc") for host in read_hosts(run).values() if "proxy" in host]
+    if wanted and any(each != wanted for each in installed):
+        where = "its evnode_address" if wanted["is_private"] else "all addresses"
+        yield f"Each proxy will serve HTTP and WebSockets on TCP port {wanted['port']} of {where}."
+    yield from describe_balancers(run)
 
 
 def _describe_execution_routes(run: Run, proxy: ProxyPlan) -> Iterator[str]:

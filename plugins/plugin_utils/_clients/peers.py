@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Iterator
+from urllib.parse import urlsplit
 
 from ...module_utils._types.clients import PeerSpec
 from .._findings.finding import WARN, Finding, declare_rule
@@ -31,7 +32,14 @@ def plan_peers(run: Run) -> PeerSpec | None:
     hosts = read_hosts(run)
     clients = {name: host["peer"] for name, host in hosts.items() if "peer" in host}
     unread = set(run.names) - set(clients) - set(run.chain["joining"])
-    recorded = {name: enode for host in hosts.values() for name, enode in host["enodes"].items() if name in unread}
+    names = {address: name for name, address in run.addresses.items() if name in unread}
+    recorded = {
+        owner: enode
+        for host in hosts.values()
+        for name, enode in host["enodes"].items()
+        # A host that is down may have been renamed since.
+        if (owner := names.get(urlsplit(enode).hostname or "", name)) in unread
+    }
     return {
         "enodes": {**recorded, **{name: client["enode"] for name, client in clients.items() if client["enode"]}},
         "is_trusted_only": any(client["is_trusted_only"] for client in clients.values()),

@@ -12,19 +12,22 @@ from collections.abc import Collection, Iterator, Mapping
 from ...module_utils._system.host_port import host_of
 from ...module_utils._types.clients import ClientPort, ProxyHost, ProxySpec
 from .._findings.finding import ALL, BLOCK, WARN, Finding, declare_rule, is_blocked
+from .._findings.typed_command import typed_command
 from .._run.addresses import host_and_port
 from .._run.run import Run
 from .._run.running_nodes import instrumentation_ports
-from .hosts import MANUAL, read_hosts
+from .hosts import MANUAL, has_adopted_client, precedes_cutover, read_hosts
 from .peers import are_all_peered, will_be_peered
 from .proxy_hosts import check_hosts
+from .rpc_port import find_wanted, plan_rpc, refuse_port
 
 PORT_REFUSED = declare_rule(
     "proxy-port-refused",
     BLOCK,
     WARN,
-    why="The client proxy would expose this port, or cut off its clients. It is a warning, and the port is left out, "
-    "unless it is in `evnode_proxy_ports` or already intercepted.",
+    why="The client proxy would expose this port, or cut off its clients. It is an error if the port is in "
+    "`evnode_proxy_ports` or already intercepted, and before a cutover without peered execution clients. Otherwise "
+    "the port is left out.",
     evidence="the listening sockets of the node or its execution client on every member, the `IPAddressDeny=` of "
     "its unit, and the reply of the node's application to an `OPTIONS` request.",
     remedy="make the port listen on every member's evnode_address, or list only the other client ports in "
@@ -32,19 +35,23 @@ PORT_REFUSED = declare_rule(
 )
 NO_PORT = declare_rule(
     "proxy-no-port",
+    BLOCK,
     WARN,
-    why="Without a port to intercept there is no client proxy, so clients must follow the leader themselves.",
+    why="Without a port to intercept there is no client proxy, so a follower would accept transactions and not include "
+    "them. It is a warning on an existing cluster, and if the execution clients are peers.",
     evidence="as for `proxy-port-refused`.",
-    message="The client proxy is not set up, because it found no port that it may intercept: {found}",
-    remedy=f"send clients through a load balancer that checks /leader; see {MANUAL}#external-load-balancer",
+    message="The client proxy has no port that it may intercept, so clients have no route to the leader: {found}",
+    remedy="fix that, or send clients through a load balancer that checks /leader and set evnode_client_proxy: false; "
+    f"see {MANUAL}#external-load-balancer",
 )
 PORT_NOT_NAMED = declare_rule(
     "proxy-port-not-named",
-    WARN,
     BLOCK,
+    WARN,
     why="A port that listens on loopback only usually has a front end, such as nginx, whose clients reach a follower "
     "unless the proxy intercepts it. That opens the port to the other members' proxies, so the inventory has to ask "
-    "for it. It is an error if the port is already intercepted.",
+    "for it, unless the execution client was adopted or the RPC port is in use. "
+    "On an existing cluster, it is a warning unless the port is already intercepted.",
     evidence="as for `proxy-port-refused`.",
     message="Clients of TCP port {found}, which listens on loopback only, would reach a follower, and lose their "
     "transactions",
@@ -58,7 +65,7 @@ class ProxyPlan(t.NamedTuple):
 
     ``relayed``: the intercepted ports that listen on loopback only. ``left_out``: further ports that it could take, but
     does not, because evnode_proxy_ports is unset and the installed proxy lacks them. ``bypassed``: the loopback ports
-    of peered execution clients that it leaves alone.
+    of peered execution clients that it leaves alone. ``admin_restarts``: see ``RpcPlan``.
     """
 
     spec: ProxySpec | None = None
@@ -67,6 +74,7 @@ class ProxyPlan(t.NamedTuple):
     relayed: t.Sequence[int] = ()
     left_out: t.Sequence[int] = ()
     bypassed: t.Sequence[int] = ()
+    admin_restarts: t.Sequence[str] = ()
 
 
 def reserved_ports(run: Run) -> dict[int, str]:
@@ -90,15 +98,27 @@ def format_port_setting(ports: Collection[int]) -> str:
     return f"evnode_proxy_ports: [{', '.join(map(str, sorted(ports)))}]"
 
 
+def implies_loopback_ports(run: Run) -> bool:
+    """Return whether the ports on loopback count as named if evnode_proxy_ports lists none."""
+    return find_wanted(run) is not None or has_adopted_client(run)
+
+
 def plan_proxy(run: Run) -> ProxyPlan:
     hosts = {name: host["proxy"] for name, host in read_hosts(run).items() if "proxy" in host}
     if not hosts or not run.settings.get("evnode_client_proxy"):
         return ProxyPlan()
     is_peered = will_be_peered(run)
-    ports = _Ports(hosts, set(run.settings.get("evnode_proxy_ports")), reserved_ports(run), is_peered=is_peered)
+    # An action keeps the installed ports, so that it cannot fail because of a default.
+    takes_loopback = implies_loopback_ports(run) and not run.settings.postpones_defaults
+    chosen = set(run.settings.get("evnode_proxy_ports"))
+    ports = _Ports(hosts, chosen, reserved_ports(run), is_peered=is_peered, takes_loopback=takes_loopback)
     left_out = ports.keep_installed() if run.settings.is_unset("evnode_proxy_ports") else []
-    findings = list(ports.check())
-    if not ports.usable and not is_blocked(findings):
+    findings = list(ports.check(BLOCK if precedes_cutover(run) and not is_peered else WARN))
+    # A port that is intercepted or named keeps its place in the plan, so that no error removes a working proxy.
+    if not ports.usable and not is_blocked(list(ports.check(WARN))):
+        if find_wanted(run):
+            remedy = f"name a client port in evnode_proxy_ports, and run {typed_command()}"
+            findings.append(refuse_port(run, ALL, "it has no client port to forward to", remedy))
         return ProxyPlan(findings=findings, bypassed=sorted(ports.bypassed))
     # Until the old cluster is rolled back, a member that is being removed may be its leader.
     members = {node_id: host_of(address) for node_id, address in run.chain["taken_out"].items()}
@@ -112,15 +132,24 @@ def plan_proxy(run: Run) -> ProxyPlan:
         "has_local_filters": are_all_peered(run) and run.settings.get("evnode_proxy_local_filters"),
         "relays": {name: host["relay"] for name, host in hosts.items()} if relayed else {},
     }
-    findings += check_hosts(hosts, is_peered=is_peered)
-    return ProxyPlan(spec, list(ports.listening), findings, relayed, left_out, sorted(ports.bypassed))
+    rpc = plan_rpc(run, ports.usable, reserved_ports(run))
+    if rpc.port:
+        spec["rpc"] = rpc.port
+    findings += [*check_hosts(hosts, is_peered=is_peered), *rpc.findings]
+    return ProxyPlan(spec, list(ports.listening), findings, relayed, left_out, sorted(ports.bypassed), rpc.restarts)
 
 
 class _Ports:
     """Sorts the ports that the members serve into those that the proxy takes, and those that it leaves out."""
 
     def __init__(
-        self, hosts: Mapping[str, ProxyHost], chosen: set[int], reserved: Mapping[int, str], *, is_peered: bool
+        self,
+        hosts: Mapping[str, ProxyHost],
+        chosen: set[int],
+        reserved: Mapping[int, str],
+        *,
+        is_peered: bool,
+        takes_loopback: bool,
     ) -> None:
         self._hosts, self._reserved = hosts, reserved
         self.listening = {
@@ -130,18 +159,21 @@ class _Ports:
         }
         intercepted = {port for host in hosts.values() for port in host["intercepted"]}
         served = {port for ports in self.listening.values() for port in ports}
-        self.loopback = {port for port in served if all(each["is_loopback"] for each in self._readings(port).values())}
+        self.loopback = {
+            port for port in served if all(each["is_loopback"] for each in self._port_by_member(port).values())
+        }
         if not self.listening:
             self.loopback = {port for host in hosts.values() for port in host["relayed"]}
         candidates = chosen or (served if self.listening else intercepted)
         # Every execution client passes transactions on, so a front end can keep using its own unless its port is named.
-        named = chosen or {port for host in hosts.values() for port in host["relayed"]}
+        implied = self.loopback if takes_loopback else set()
+        named = chosen or implied or {port for host in hosts.values() for port in host["relayed"]}
         self.bypassed = candidates & self.loopback - named if is_peered else set()
         self._is_needless = bool(candidates) and candidates <= self.bypassed
         self._is_peered, candidates = is_peered, candidates - self.bypassed
         self._required = chosen | intercepted
         self._problems = {port: problem for port in sorted(candidates) if (problem := self._find_problem(port))}
-        self._unnamed = (candidates & self.loopback) - chosen - self._problems.keys()
+        self._unnamed = (candidates & self.loopback) - chosen - implied - self._problems.keys()
         self.usable = candidates - self._problems.keys() - self._unnamed if self.listening or intercepted else set()
 
     def keep_installed(self) -> list[int]:
@@ -151,7 +183,7 @@ class _Ports:
         named = self._unnamed & {port for host in self._hosts.values() for port in host["relayed"]}
         self.usable |= named
         self._unnamed -= named
-        closed = {port for port in installed if self.listening and not self._readings(port)}
+        closed = {port for port in installed if self.listening and not self._port_by_member(port)}
         if closed and not self.usable and not self._is_needless:
             self._problems |= dict.fromkeys(sorted(closed), _UNUSED)  # refuse, rather than remove the proxy
         if closed or not installed & self.usable:
@@ -160,7 +192,7 @@ class _Ports:
         self.usable -= left_out
         return sorted(left_out)
 
-    def _readings(self, port: int) -> dict[str, ClientPort]:
+    def _port_by_member(self, port: int) -> dict[str, ClientPort]:
         return {name: ports[port] for name, ports in self.listening.items() if port in ports}
 
     def _find_problem(self, port: int) -> str | None:
@@ -175,7 +207,8 @@ class _Ports:
                 return f"on {name}, it listens on loopback only, where the proxy cannot tell the node from its clients"
         return None
 
-    def check(self) -> Iterator[Finding]:
+    def check(self, if_unrouted: str) -> Iterator[Finding]:
+        """``if_unrouted``: the severity for a port that is left without a proxy, and was not asked for."""
         problems = {port: f"port {port}: {problem}" for port, problem in self._problems.items()}
         if self._unnamed:
             yield PORT_NOT_NAMED(
@@ -184,12 +217,12 @@ class _Ports:
                 ", ".join(map(str, sorted(self._unnamed))),
                 f"add '{format_port_setting(self.usable | self._unnamed)}' to the inventory, without a port that takes "
                 f"no transactions; see {MANUAL}#tls-in-front-of-every-member",
-                severity=BLOCK if self._unnamed & self._required else WARN,
+                severity=BLOCK if self._unnamed & self._required else if_unrouted,
             )
         elif not self.usable and not self._required & problems.keys():
             silent = "no node or execution client in a systemd unit serves clients"
             if not self._is_needless:
-                yield NO_PORT(ALL, "a client port", "; ".join(problems.values()) or silent)
+                yield NO_PORT(ALL, "a client port", "; ".join(problems.values()) or silent, severity=if_unrouted)
             return
         for port, problem in problems.items():
             yield PORT_REFUSED(
@@ -197,5 +230,5 @@ class _Ports:
                 "a port for clients",
                 f"The client proxy cannot intercept {problem}",
                 "remove it from evnode_proxy_ports" if port in self._reserved else "",
-                severity=BLOCK if port in self._required else WARN,
+                severity=BLOCK if port in self._required else if_unrouted,
             )

@@ -8,18 +8,18 @@ from __future__ import annotations
 
 import re
 import typing as t
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 
 from ...module_utils._node import flags
 from ...module_utils._node.da_polling import without_polling
 from ...module_utils._system import unit_file
 from ...module_utils._types.profile import Profile
 from .secret_files import secret_files
+from .snapshot import APPLICATION_FLAGS, Snapshot
 
-GENESIS, SIGNER, VARIABLES = "genesis.json", "signer.json", "variables.env"
+GENESIS, SIGNER, JWT, VARIABLES = "genesis.json", "signer.json", "jwt", "variables.env"
 
 _T = t.TypeVar("_T")
-_URL_PATH = re.compile(r"((?:http|ws)s?://[^/?#\s]+/)[^?#\s]+")
 # Not a path, a URL, or a short word such as "true", which other settings contain too.
 _SECRET_VALUE = re.compile(r"(?!/|\w+://).{8,}")
 _UNIT_KEYS = (
@@ -40,7 +40,7 @@ def file_names(profile: Profile) -> dict[str, str]:
     known = {
         (profile.get("signer") or {}).get("path"): SIGNER,
         profile.get("passphrase_file"): "passphrase",
-        profile.get("jwt_file"): "jwt",
+        profile.get("jwt_file"): JWT,
         profile.get("genesis_path"): GENESIS,
     }
     paths = [file["path"] for file in secret_files(profile)]
@@ -53,12 +53,28 @@ def variable_files(profile: Profile) -> list[str]:
     return [VARIABLES, *(names[file["path"]] for file in secret_files(profile) if file.get("environment_file"))]
 
 
-def secret_values(profile: Profile, contents: Mapping[str, bytes]) -> list[str]:
-    """Return the values of the unit's variables that are named like a secret, longest first."""
-    texts = [contents.get(name, b"").decode("utf-8", "replace") for name in variable_files(profile)]
-    variables = [pair for text in texts for pair in unit_file.parse_environment_file(text).items()]
+def read_variables(profile: Profile, contents: Mapping[str, bytes]) -> dict[str, dict[str, str]]:
+    """Return the variables in each of ``variable_files`` that exists."""
+    return {
+        name: unit_file.parse_environment_file(contents[name].decode("utf-8", "replace"))
+        for name in variable_files(profile)
+        if name in contents
+    }
+
+
+def secret_values(variables: Iterable[tuple[str, str]]) -> list[str]:
+    """Return the values of the variables that are named like a secret, longest first."""
     values = [value for name, value in variables if flags.is_secret(name) and _SECRET_VALUE.match(value)]
     return sorted(values, key=len, reverse=True)
+
+
+def list_masked(snapshot: Snapshot) -> list[str]:
+    """Return each masked setting, and where the operator has to set it for a restore."""
+    return [
+        f"{key} in {'evnode_application_flags' if key == APPLICATION_FLAGS else 'evnode_config_overrides'}"
+        for key, value in sorted(snapshot.values().items())
+        if flags.HIDDEN in value
+    ]
 
 
 def drop_polling(yaml: bytes) -> bytes:
@@ -67,14 +83,14 @@ def drop_polling(yaml: bytes) -> bytes:
 
 
 def mask_values(data: _T, secrets: Collection[str]) -> _T:
-    """Mask ``secrets``, and the path of each URL, in which providers often put a token."""
+    """Mask ``secrets`` in every text."""
     if isinstance(data, dict):
         return t.cast("_T", {key: mask_values(value, secrets) for key, value in data.items()})
     if isinstance(data, list):
         return t.cast("_T", [mask_values(value, secrets) for value in data])
     if not isinstance(data, str):
         return data
-    text = _URL_PATH.sub(rf"\1{flags.HIDDEN}", data)
+    text: str = data
     for secret in secrets:
         text = text.replace(secret, flags.HIDDEN)
     return t.cast("_T", text)

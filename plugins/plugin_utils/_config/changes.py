@@ -14,10 +14,11 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import BLOCK, as_sentence, merge_equal
 from .._findings.typed_command import typed_command
+from .._run.decision_results import ConfigCheck, ConfigState
 from .._run.registered import Result
 from .._run.run import Run
 from . import sources
-from .compare import ConfigState, config_state, rollback_changes
+from .compare import config_state, rollback_changes
 from .da_polling import find_size_test, is_size_limited, wants_polling
 from .dependencies import find_refused_changes
 from .desired import Applied, carried_overrides
@@ -25,14 +26,6 @@ from .file_set import has_outdated_timings
 from .original import Original
 from .overrides import check_inputs, without_applied_variables
 from .snapshot import Snapshot
-
-
-class ConfigCheck(t.TypedDict):
-    """``invalid``: the inventory's settings cannot be applied, so this run keeps those that were applied last."""
-
-    invalid: bool
-    lines: t.Sequence[str]
-    states: t.Mapping[str, ConfigState]
 
 
 class RestartLines(t.TypedDict):
@@ -56,7 +49,7 @@ def planned_choices(run: Run) -> dict[str, object]:
 
 
 def new_environments(run: Run) -> dict[str, dict[str, object]]:
-    records = filter(None, map(Applied.of, sources.cluster_readings(run).values()))
+    records = filter(None, map(Applied.of, sources.cluster_configs(run).values()))
     applied = {name: value for record in records for name, value in record.inputs.environment.items()}
     environments = by_member(run, "evnode_environment")
     return {name: without_applied_variables(values, applied) for name, values in environments.items()}
@@ -80,13 +73,15 @@ def _tolerated_values(run: Run) -> list[str]:
 
 def override_errors(run: Run) -> list[str]:
     """Return a message with its remedy for each invalid override or variable in the inventory."""
+    if run.settings.are_held:
+        return [f"Unknown setting: {name}. Correct the name." for name in run.settings.unknown]
     original, settings = _find_original(run), None
     if original:
         with contextlib.suppress(HaError):
             settings = Snapshot(original.yaml, original.arguments, {}).settings()
     # A new binary may have settings that the installed one lacks.
-    readings = [] if run.settings.get("evnode_program") else sources.readings_of(run).values()
-    types = {key: kind for on_disk in readings for key, kind in (on_disk["setting_types"] or {}).items()}
+    configs = [] if run.settings.get("evnode_program") else sources.configs_of(run).values()
+    types = {key: kind for on_disk in configs for key, kind in (on_disk["setting_types"] or {}).items()}
     profile = run.find_sequencer_profile()
     results = check_inputs(
         by_member(run, "evnode_config_overrides"),
@@ -110,7 +105,7 @@ def config_states(
     """Return the state of each member that was read. An invalid inventory counts as no change."""
     is_invalid = bool(override_errors(run)) if is_invalid is None else is_invalid
     original, states = _find_original(run), {}
-    for name, on_disk in sources.cluster_readings(run).items():
+    for name, on_disk in sources.cluster_configs(run).items():
         if on_disk["mode"] != Mode.RAFT:
             continue
         inputs = sources.inventory_inputs(run, name)
@@ -128,7 +123,7 @@ def config_states(
 
 def check_config(run: Run) -> ConfigCheck:
     """Return what applying the inventory changes. Raises HaError if it is invalid and ``strict`` is set."""
-    sources.refuse_untrusted_material(run)
+    sources.refuse_untrusted_config(run)
     errors = override_errors(run)
     if errors and run.values["strict"]:
         raise HaError("\n".join([*errors, "The configuration was not changed."]))
@@ -145,7 +140,8 @@ def check_config(run: Run) -> ConfigCheck:
     lines += _section("Configuration changes:", {name: state["changes"] for name, state in states.items()})
     lines += _section("Drift (manual edits):", {name: state["drift"] for name, state in states.items()})
     # A stopped node needs no restart if this run has just started it, or if it is in maintenance.
-    stopped = {*(run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start", ()), *run.chain["down"]}
+    started = run.part(Result.RECOVERY_PLAN, lambda each: each["start"]) or ()
+    stopped = {*started, *run.chain["down"]}
     current = {name: state for name, state in states.items() if name not in stopped or state["changes"]}
     if run.chain["state"] == "regroup":
         current = {}  # the new cluster starts every node, and restart would be refused until then
@@ -166,16 +162,17 @@ def check_config(run: Run) -> ConfigCheck:
         lines = [f"The configuration of {', '.join(states)} matches the inventory."]
     lines += _timeout_note(run, states, restarts) if not errors else []
     lines += _polling_note(run, states) if not errors else []
-    lines += _earlier_version_note(run)
+    lines += _missing_record_note(run)
     return {"invalid": bool(errors), "lines": lines, "states": states}
 
 
 def report_restarts(run: Run) -> RestartLines:
     """Return ``lines`` on the members that this run has restarted, and on the restarts that are still pending."""
-    before: Mapping[str, ConfigState] = run.result(Result.NODE_CONFIG_CHECKED).get("states") or {}
-    after, rolled_out = config_states(run), run.results.parts(Result.RESTART_JOINED, "restart_reason")
+    before = run.result(Result.NODE_CONFIG_CHECKED).get("states") or {}
+    after = config_states(run)
+    rolled_out = run.results.parts(Result.RESTART_JOINED, lambda each: each["restart_reason"])
     reasons = {
-        name: str((result or {}).get("restart_reason") or rolled_out[name] or "")
+        name: str((result or {}).get("restart_reason") or rolled_out.get(name) or "")
         for name, result in run.results.by_member(Result.NODE_CONFIG_WRITTEN).items()
     }
     restarted = {
@@ -200,7 +197,7 @@ def check_rollback_config(run: Run) -> ConfigCheck:
     try:
         original = sources.original_of(run)
         inputs = sources.inputs_of(run, name, original, is_invalid=bool(errors))
-        on_disk = sources.readings_of(run).get(name)
+        on_disk = sources.configs_of(run).get(name)
         if not on_disk:
             raise HaError(f"the configuration of {name} could not be read")
         changes = rollback_changes(sources.after_rollback(run, is_invalid=bool(errors)), original, inputs, on_disk)
@@ -233,7 +230,7 @@ def _format_warnings(errors: Sequence[str]) -> list[str]:
 
 
 def _derivation_note(run: Run, original: Original) -> list[str]:
-    if not original.derived or any(on_disk["original"] for on_disk in sources.cluster_readings(run).values()):
+    if not original.derived or any(on_disk["original"] for on_disk in sources.cluster_configs(run).values()):
         return []
     keys = carried_overrides(run.settings.get("evnode_config_overrides", original.host))
     note = (
@@ -245,20 +242,15 @@ def _derivation_note(run: Run, original: Original) -> list[str]:
     ]
 
 
-def _earlier_version_note(run: Run) -> list[str]:
-    """Announce what the comparison does not show: changes to the generated settings, and the store link."""
-    readings = sources.cluster_readings(run)
-    names = [name for name, on_disk in readings.items() if on_disk["mode"] == Mode.RAFT and not Applied.of(on_disk)]
+def _missing_record_note(run: Run) -> list[str]:
+    """Announce what the comparison does not show: changes to the generated settings."""
+    configs = sources.cluster_configs(run)
+    names = [name for name, on_disk in configs.items() if on_disk["mode"] == Mode.RAFT and not Applied.of(on_disk)]
     note = (
-        f"An earlier version of the collection configured {', '.join(names)}. If the settings that the collection "
+        f"There is no record of the last configuration of {', '.join(names)}. If the settings that the collection "
         "generates have changed since (such as the block store path), updating them takes a restart."
     )
-    path = (run.chain.get("sequencer") or {}).get("db_path")
-    warning = (
-        f"WARNING: With this version, {path} is a symlink on every member, so a backup of it contains no blocks. Add "
-        f"{path}.store to your backup jobs. See docs/operate/backup.md#existing-backup-jobs."
-    )
-    return [note, warning] if names else []
+    return [note] if names else []
 
 
 def _polling_note(run: Run, states: Mapping[str, ConfigState]) -> list[str]:

@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import shlex
-import typing as t
 from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from ...module_utils._node import flags
@@ -16,6 +15,7 @@ from ...module_utils._system.paths import CONFIG_DIR
 from ...module_utils._system.unit_file import split_variable
 from ...module_utils._system.unit_writer import variables_from
 from ...module_utils._types.config import OnDisk
+from .._run.decision_results import ConfigState
 from .._run.vault import Hider
 from . import timings
 from .desired import Applied, Inputs, carried_overrides, desired, in_effect, is_cluster_only
@@ -38,32 +38,12 @@ _CLUSTER_STATE = frozenset({"p2p.peers", *(f"raft.{name}" for name in timings.NA
 _EXTRA_PEERS = "evnode_extra_peers"
 
 
-class ConfigState(t.TypedDict):
-    """How a member compares with its desired configuration, without secrets.
-
-    ``changes``: changes in the inventory that are not applied yet. ``drift``: manual edits, a sentence for each.
-    ``restart_reason``: why the running node differs from the files on disk. ``restart_optional``: it differs only in
-    Raft timeouts or peers, as the first leader does after every migration. ``needs_restart``: applying the inventory
-    would restart this member. ``process`` identifies the node's current start. ``changes_da_polling``: one of the
-    changes turns DA polling on or off.
-    """
-
-    changes: t.Sequence[str]
-    changes_da_polling: bool
-    drift: t.Sequence[str]
-    restart_reason: str | None
-    restart_optional: bool
-    needs_restart: bool
-    process: str
-
-
 def config_state(original: Original | None, inputs: Inputs, address: str, on_disk: OnDisk) -> ConfigState:
     """Return the state of a member. Without ``original`` only its pending restart is known."""
     applied, current = Applied.of(on_disk), in_effect(on_disk)
     pending = pending_keys(on_disk)
     state: ConfigState = {
         "changes": [],
-        "changes_da_polling": False,
         "drift": [],
         "restart_reason": restart_reason(on_disk, pending) or None,
         "restart_optional": bool(pending) and {*pending} <= _CLUSTER_STATE,
@@ -84,7 +64,6 @@ def config_state(original: Original | None, inputs: Inputs, address: str, on_dis
     state["changes"] = [
         describe_change(key, before.get(key), after.get(key), masked) for key in differing_keys(before, after)
     ]
-    state["changes_da_polling"] = before.get(DA_POLLING) != after.get(DA_POLLING)
     state["drift"] = [
         *_file_drift(written, current, target, on_disk, masked),
         *_flag_drift(original, inputs, target, on_disk, masked),
@@ -107,7 +86,7 @@ def with_pending(on_disk: OnDisk, changed: Sequence[str]) -> list[str]:
     """Return the keys that wait for a restart once ``changed`` have been written too."""
     earlier = pending_keys(on_disk)
     if not earlier and on_disk["has_newer_files"]:
-        earlier = ["the configuration files"]  # by hand, or by an earlier version
+        earlier = ["the configuration files"]  # by hand, or without a record
     return sorted({*earlier, *changed})
 
 

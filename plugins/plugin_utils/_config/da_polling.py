@@ -6,7 +6,6 @@
 
 from __future__ import annotations
 
-import typing as t
 import urllib.parse
 from http import HTTPStatus
 
@@ -24,7 +23,7 @@ from .snapshot import Snapshot
 
 def has_new_binary(run: Run, name: str) -> bool:
     """Return whether a member has the binary in evnode_program by now."""
-    upgrade, joined = run.result(Result.RESTART_UPGRADE), run.results.get(Result.RESTART_JOINED, name) or {}
+    upgrade, joined = run.find_result(Result.RESTART_UPGRADE), run.results.get(Result.RESTART_JOINED, name) or {}
     if not upgrade or joined.get("failed"):
         return False
     return name in upgrade["upgraded"] or (name in upgrade["due"] and bool(joined.get("restart_reason")))
@@ -41,7 +40,7 @@ def _could_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
 
 def _can_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
     """Return whether the binary that a member has after this run can poll."""
-    upgrade = run.result(Result.RESTART_UPGRADE)
+    upgrade = run.find_result(Result.RESTART_UPGRADE)
     if upgrade and name in upgrade["due"] and upgrade["can_poll"] is not None:
         return bool(upgrade["can_poll"])
     return _could_poll(run, name, on_disk)
@@ -73,7 +72,7 @@ def may_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
         return True
     test = find_size_test(run, name)
     if on_disk and on_disk["mode"] == Mode.RAFT:
-        # A new default must not restart a running node. An earlier test may have failed, so this one has to pass.
+        # The member has recorded that it does not poll. An earlier test may have failed, so this one has to pass.
         return "restart" in run.tags.selected and (test is None or large_request_status(test) == HTTPStatus.OK)
     if test is None:
         return not (on_disk and Applied.of(on_disk))
@@ -82,8 +81,7 @@ def may_poll(run: Run, name: str, on_disk: OnDisk | None) -> bool:
 
 def find_size_test(run: Run, name: str) -> DaReading | None:
     """Return this run's result of da_info for a member, None if it has not run."""
-    result = run.results.get(Result.VERIFICATION_DA_ACCESS, name) or run.results.get(Result.PREFLIGHT_DA, name)
-    return t.cast("DaReading | None", result)
+    return run.results.get(Result.VERIFICATION_DA_ACCESS, name) or run.results.get(Result.PREFLIGHT_DA, name)
 
 
 def large_request_status(test: DaReading) -> int | None:

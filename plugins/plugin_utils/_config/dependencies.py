@@ -7,13 +7,13 @@
 from __future__ import annotations
 
 import contextlib
-import typing as t
 from collections.abc import Iterator, Mapping
 
 from ...module_utils._node import flags, pending_limit
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
 from .._findings.finding import as_sentence
+from .._run.module_results import FollowedSettings
 from .._run.registered import Result
 from .._run.run import Run
 from . import effective, sources
@@ -24,18 +24,6 @@ from .snapshot import Snapshot, as_texts
 
 _CLIENT_FLAGS = ("evm.eth-url", "evm.engine-url", *flags.JWT_FLAGS)
 _ROLL_BACK = "To change it, do so on the single sequencer, before the migration or after a rollback"
-
-
-class FollowedSettings(t.TypedDict, total=False):
-    """The keys of a profile that a member takes from its own configuration."""
-
-    block_time_s: float
-    longest_interval_s: float
-    scrape_interval_s: float
-    rpc_address: str
-    has_forced_inclusion: bool
-    pending_limit: int
-    submit_timeout_s: float | None
 
 
 def followed_settings(snapshot: Snapshot) -> FollowedSettings:
@@ -114,20 +102,20 @@ def _fixed_values(snapshot: Snapshot, *, is_member: bool) -> dict[str, tuple[obj
 def find_refused_changes(run: Run) -> Iterator[str]:
     """Yield an error for each change that a cluster cannot follow. A value that a member already has passes."""
     with contextlib.suppress(HaError):  # other checks report a configuration that cannot be read
-        original, readings = sources.original_of(run), sources.cluster_readings(run)
-        running = {name: Snapshot.from_texts(on_disk["raft"]) for name, on_disk in readings.items() if on_disk["raft"]}
-        current = running if readings else {run.sequencer: Snapshot(original.yaml, original.arguments, {})}
-        before = [_fixed_values(snapshot, is_member=bool(readings)) for snapshot in current.values()]
+        original, configs = sources.original_of(run), sources.cluster_configs(run)
+        running = {name: Snapshot.from_texts(on_disk["raft"]) for name, on_disk in configs.items() if on_disk["raft"]}
+        current = running if configs else {run.sequencer: Snapshot(original.yaml, original.arguments, {})}
+        before = [_fixed_values(snapshot, is_member=bool(configs)) for snapshot in current.values()]
         has_safe_retention = bool(running) and not any(check_retention(each.settings()) for each in running.values())
         for name in current:
             inputs = sources.inventory_inputs(run, name)
-            applied = Applied.of(readings[name]) if readings else None
+            applied = Applied.of(configs[name]) if configs else None
             if applied and applied.inputs[:2] == inputs[:2]:
                 continue  # any difference is a manual edit, which the run reverts
             wanted = desired(original, inputs, run.addresses[name])
             if has_safe_retention and (short := check_planned_retention(wanted.settings(), inputs.overrides)):
                 yield f"{short.message} {as_sentence(short.remedy)}"
-            for key, (value, reason) in _fixed_values(wanted, is_member=bool(readings)).items():
+            for key, (value, reason) in _fixed_values(wanted, is_member=bool(configs)).items():
                 if all(value != values[key][0] for values in before):
                     yield f"The inventory changes {key}, which is not possible. {reason}."
             if applied and applied.inputs.overrides.get("raft.raft_dir") != inputs.overrides.get("raft.raft_dir"):

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._node import flags
 from ...module_utils._node.host_address import rewrite_for_host
+from ...module_utils._records.store import build
 from ...module_utils._types.config import ModeTexts, OnDisk
 from . import effective, node_yaml
 from .member_files import override_problems
@@ -47,18 +48,16 @@ class Applied(t.NamedTuple):
     pending: Sequence[str]
 
     def to_json(self) -> str:
-        inputs = self.inputs._asdict()
-        if not self.inputs.polls_da:
-            del inputs["polls_da"]  # the records of earlier versions stay unchanged
-        return json.dumps({**self._asdict(), "inputs": inputs}, indent=1, sort_keys=True, default=str) + "\n"
+        record = {**self._asdict(), "inputs": self.inputs._asdict()}
+        return json.dumps(record, indent=1, sort_keys=True, default=str) + "\n"
 
     @classmethod
     def of(cls, on_disk: OnDisk) -> Applied | None:
         """Return a member's record, None if it is missing or damaged: the next run writes it again."""
         try:
             record = json.loads(on_disk.get("applied") or "")
-            return cls(**{**record, "inputs": Inputs(**record["inputs"])})
-        except (ValueError, LookupError, TypeError):
+            return build(cls, {**record, "inputs": build(Inputs, record["inputs"])})
+        except (AttributeError, LookupError, TypeError, ValueError):
             return None
 
 
@@ -119,7 +118,7 @@ def last_applied(original: Original, on_disk: OnDisk | None, inventory: Inputs) 
     if not on_disk or not (texts := on_disk["raft"]):
         overrides = {key: value for key, value in inventory.overrides.items() if key not in refused}
         return inventory._replace(overrides=overrides, environment={})
-    # An earlier version wrote these files, and did not record its inputs.
+    # Without the record, the inputs are what the files have.
     current = Snapshot.from_texts(texts)
     settings, before = current.settings(), Snapshot(original.yaml, original.arguments, {}).values()
     overrides = {

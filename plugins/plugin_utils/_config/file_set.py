@@ -12,12 +12,13 @@ import math
 import typing as t
 
 from ...module_utils._member.store import yaml_copy_path
+from ...module_utils._records.node import RAFT_STATE, node_record
+from ...module_utils._records.store import Record
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.paths import (
     APPLIED_CONFIG,
     CONFIG_DIR,
     ORIGINAL_CONFIG,
-    RAFT_STATE,
     RESTART_DELAY,
     STATE_DIR,
 )
@@ -27,11 +28,12 @@ from ...module_utils._types.config import File, ModeTexts, OnDisk, WriteRequest
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._run.chain import Cluster, MemberFacts
+from .._run.module_results import FollowedSettings
 from .._run.run import Run
 from . import member_files as _member_files
-from . import raft_state, sources
+from . import sources
 from .compare import pending_keys, restart_reason, with_pending
-from .dependencies import FollowedSettings, followed_settings
+from .dependencies import followed_settings
 from .desired import Applied, Inputs, single_arguments, single_yaml
 from .member_files import Request, build, has_interim_timeouts
 from .original import Original, has_own_unit
@@ -48,6 +50,8 @@ from .timings import (
     stable_rtt_ms,
     timings,
 )
+
+_T = t.TypeVar("_T")
 
 
 class Options(t.NamedTuple):
@@ -101,7 +105,9 @@ def build_file_set(run: Run, options: Options, on_disk: OnDisk | None) -> FileSe
             snapshots[mode] = Snapshot(built.yaml, built.arguments, inputs.environment)
             delays[mode] = built.restart_delay_s
             if built.raft_state:
-                state_files.append(_state_file(profile, raft_state.to_json(built.raft_state, built.yaml)))
+                state_files.append(_mode_record(profile, RAFT_STATE, built.raft_state))
+    for mode, snapshot in snapshots.items():
+        state_files.append(_mode_record(profile, node_record(mode), snapshot.node_settings(), str(profile["group"])))
     texts = {mode: _texts(snapshot) for mode, snapshot in snapshots.items()}
     changed_keys = _changed_keys(on_disk, texts["raft"]) if "raft" in texts else []
     mode_files: list[File] = [
@@ -139,7 +145,7 @@ def _request(run: Run, name: str, original: Original, inputs: Inputs, options: O
         arguments=original.arguments,
         origin_address=original.address,
         member=name,
-        members=_member_files.members_from(_known(name, options)),
+        members=_member_files.members_from(_in_written_order(run, name, _known(name, options))),
         raft_port=cluster["port"],
         raft_dir=cluster["raft_dir"],
         round_trip_ms=round_trip_ms,
@@ -169,6 +175,12 @@ def _known(name: str, options: Options) -> list[MemberFacts]:
     return [
         {**member, "peer_id": peer_ids.get(member["name"]) or assumed.get(member["name"]) or ""} for member in members
     ]
+
+
+def _in_written_order(run: Run, name: str, members: list[MemberFacts]) -> list[MemberFacts]:
+    """Return the members in the order in which this one lists its peers now, because another order takes a restart."""
+    positions = {node_id: index for index, node_id in enumerate(run.roster.entries[name].claim.membership)}
+    return sorted(members, key=lambda member: positions.get(member["node_id"], len(positions)))
 
 
 def _leases_ms(run: Run) -> dict[str, float]:
@@ -231,10 +243,10 @@ def _operators_single(
         arguments = single_arguments(original, inputs, on_disk["unit_arguments"])
         return {"single": Snapshot(single_yaml(original, inputs.overrides), arguments, {})}
     # An aborted cutover restarts exactly what runs now. In a membership change, the rollback has written that.
-    if sources.cluster_readings(run):
+    if sources.cluster_configs(run):
         return {}
     running = sources.running_sequencer(run)
-    on_disk = sources.readings_of(run).get(name)
+    on_disk = sources.configs_of(run).get(name)
     single = on_disk["single"] if on_disk else None
     is_generated = single and run.chain["sequencer"].get("provisioned")
     environment = Snapshot.from_texts(single).environment if single and is_generated else {}
@@ -276,8 +288,9 @@ def _record(profile: Profile, name: str, text: str) -> File:
     return _file(f"{STATE_DIR}/{profile['unit']}/{name}", _encoded(text), "0600", "0700")
 
 
-def _state_file(profile: Profile, text: str) -> File:
-    return _file(f"{CONFIG_DIR}/{profile['unit']}/raft/{RAFT_STATE}", _encoded(text), "0644", "0755")
+def _mode_record(profile: Profile, record: Record[_T], value: _T, group: str = "root") -> File:
+    path, content = f"{CONFIG_DIR}/{profile['unit']}/{record.name}", base64.b64encode(record.encode(value)).decode()
+    return _file(path, content, f"{record.mode:04o}", "0755", group=group)
 
 
 def _yaml_copy(profile: Profile, content: str) -> File:

@@ -24,11 +24,18 @@ from ...module_utils._member.store import member_path
 from ...module_utils._node import flags
 from ...module_utils._node.assumptions import RAFT_SETTINGS
 from ...module_utils._node.da_polling import with_polling
-from ...module_utils._node.host_address import contains_address, replace_address, rewrite_for_host
+from ...module_utils._node.host_address import (
+    contains_address,
+    is_wildcard,
+    replace_address,
+    rewrite_for_host,
+    wildcard_for,
+)
+from ...module_utils._node.raft_timeouts import FIRST_ELECTION_TIMEOUT_S, LEASE_S, MAX_FIRST_ELECTION_S
+from ...module_utils._records.node import RaftState
 from ...module_utils._system import unit_file
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.host_port import join_address
-from ...module_utils._system.paths import FIRST_ELECTION_TIMEOUT_S, LEASE_S, MAX_FIRST_ELECTION_S
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from .._run.chain import MemberFacts
@@ -36,7 +43,6 @@ from . import effective as _effective
 from . import node_yaml as _node_yaml
 from . import timings as _timings
 from .raft_log import TRAILING_LOGS, retention
-from .raft_state import RaftState, legacy_comments
 from .snapshot import LISTENERS
 from .unfit import unfit
 
@@ -188,13 +194,13 @@ def address_problem(address: str) -> str | None:
 
 def multiaddr(member: Member, listen_address: str) -> str:
     """Return the multiaddr at which other nodes dial a member, with transport and port of ``listen_address``."""
-    return f"{at_member(member, listen_address)}/p2p/{member.peer_id}"
+    return f"{at_address(member.address, listen_address)}/p2p/{member.peer_id}"
 
 
-def at_member(member: Member, listen_address: str) -> str:
-    """Return ``listen_address`` with the IP address of a member in it."""
+def at_address(address: str, listen_address: str) -> str:
+    """Return ``listen_address`` with this IP address in it."""
     parts = listen_address.rstrip("/").split("/")
-    parts[1:3] = ["ip6" if ":" in member.address else "ip4", member.address]
+    parts[1:3] = ["ip6" if ":" in address else "ip4", address]
     return "/".join(parts)
 
 
@@ -319,12 +325,10 @@ class _Builder:
             f"# Written by evnode.sequencer_ha for {self.me.name}, mode {mode}, from the sequencer's evnode.yaml.\n"
             "# Changes here are overwritten. Set evnode_config_overrides in the inventory instead.\n"
         )
-        if mode == Mode.RAFT:
-            head += legacy_comments(self.raft_state())
         return (head + _node_yaml.dump(_node_yaml.with_settings(self.document, settings))).encode("utf-8")
 
     def raft_state(self) -> RaftState:
-        max_rtt_ms = float(f"{max(self.request.round_trip_ms, _timings.MIN_RTT_MS):g}")  # as rounded in the comment
+        max_rtt_ms = float(f"{max(self.request.round_trip_ms, _timings.MIN_RTT_MS):g}")
         return RaftState(
             self.request.stage == "final", max_rtt_ms, self.restart_delay_s() > 0, self.request.default_trailing_logs
         )
@@ -440,10 +444,13 @@ class _Builder:
         return {"da.address": with_polling(str(self._value("da.address")))} if self.request.polls_da else {}
 
     def _listen_address(self) -> str:
-        if self.listen.split("/")[2] in ("0.0.0.0", "::") or "p2p.listen_address" in self.request.overrides:
+        if is_wildcard(self.listen.split("/")[2]):
+            # ev-node has one listener, which serves one IP version.
+            return at_address(wildcard_for(self.me.address), self.listen)
+        if "p2p.listen_address" in self.request.overrides:
             return self.listen
         # This is the sequencer's own address, or loopback, at which other members cannot dial this one.
-        return at_member(self.me, self.listen)
+        return at_address(self.me.address, self.listen)
 
     def _peers(self, member_addresses: Sequence[str]) -> str:
         """Return the members, the operator's full nodes and the peers configured so far, each once."""

@@ -12,7 +12,6 @@ The node's account may write the file, and the controller parses it, so size, de
 
 from __future__ import annotations
 
-import codecs
 import copy
 import functools
 import json
@@ -47,11 +46,11 @@ class NodeYamlLimitError(NodeYamlError):
 class _Loader(yaml.SafeLoader):
     """The core schema of YAML 1.2, without duplicate keys, and with bounded memory use."""
 
-    def __init__(self, text: str) -> None:
-        super().__init__(text)
+    def __init__(self, source: str | bytes) -> None:
+        super().__init__(source)
         self._levels = self._values = 0
 
-    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+    def compose_node(self, parent: yaml.Node | None, index: yaml.Node | int | None) -> yaml.Node:
         event = self.peek_event()
         line = event.start_mark.line + 1
         if isinstance(event, yaml.AliasEvent):
@@ -135,17 +134,6 @@ _Loader.add_constructor("tag:yaml.org,2002:float", _construct_float)
 _Dumper.add_representer(str, _represent_text)
 
 
-def _decode(data: bytes) -> str:
-    """Return the text of a file. Like the node, detect UTF-16 by its byte-order mark."""
-    wide = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    if not wide and b"\0" in data:
-        raise NodeYamlError("it is UTF-16 without a byte-order mark, or not a text file; save it as UTF-8")
-    try:
-        return data.decode("utf-16" if wide else "utf-8-sig")
-    except UnicodeDecodeError as exc:
-        raise NodeYamlError(f"it is not UTF-8 text (byte {exc.start + 1}); save it as UTF-8") from exc
-
-
 def load(source: str | bytes) -> dict[str, object]:
     """Return the mapping in a file; an empty file is an empty mapping.
 
@@ -159,9 +147,14 @@ def _parse(source: str | bytes) -> dict[str, object]:
     if len(source) > MAX_BYTES:
         raise NodeYamlLimitError(f"it is larger than {MAX_BYTES >> 10} KiB")
     try:
-        loader = _Loader(_decode(source) if isinstance(source, bytes) else source)
+        loader = _Loader(source)
         # The node reads the first document only.
         document = loader.get_data() if loader.check_data() else None
+    except yaml.reader.ReaderError as exc:
+        raise NodeYamlError(
+            f"it is not UTF-8 text (position {exc.position + 1}); it may have a control character, or be UTF-16 "
+            "without a byte-order mark; save it as UTF-8"
+        ) from exc
     except yaml.YAMLError as exc:
         mark = getattr(exc, "problem_mark", None)
         where = f" (line {mark.line + 1})" if mark else ""
@@ -215,7 +208,7 @@ def with_settings(document: Mapping[str, object], settings: Mapping[str, object]
 def edited(source: bytes, settings: Mapping[str, object]) -> bytes:
     """Return a file with ``settings`` changed. Its comments and layout are kept if it already has all these keys."""
     expected = with_settings(load(source), settings)
-    text = _decode(source)
+    text = source.decode(str(_Loader(source).encoding)).removeprefix("\ufeff")
     loader = _Loader(text)
     try:
         spans = dict(_value_spans(loader.get_node() if loader.check_node() else None, ""))

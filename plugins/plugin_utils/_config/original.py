@@ -65,27 +65,27 @@ def has_own_unit(on_disk: OnDisk) -> bool:
 
 
 def of_cluster(
-    readings: Mapping[str, OnDisk], sequencer: str, addresses: Mapping[str, str], extra_peers: Sequence[str] = ()
+    configs: Mapping[str, OnDisk], sequencer: str, addresses: Mapping[str, str], extra_peers: Sequence[str] = ()
 ) -> Original | None:
     """Return the original configuration of a cluster, from the best source on any of its members.
 
-    Earlier versions kept no record. The single sequencer's files stand in for it, or else those of a member.
+    Without a record, the single sequencer's files stand in for it, or else those of a member.
     Returns None if every member has lost its files. Raises OriginalError.
     """
-    names = sorted(readings, key=lambda name: name != sequencer)
+    names = sorted(configs, key=lambda name: name != sequencer)
     records, damaged = [], []
     for name in names:
         try:
-            records += [Original.from_json(text)] if (text := readings[name]["original"]) is not None else []
+            records += [Original.from_json(text)] if (text := configs[name]["original"]) is not None else []
         except OriginalError:
             damaged.append(name)
     if exact := [record for record in records if not record.derived]:
         return exact[0]
     # Only hosts without a record can stand in: on the others, every mode's files include the inventory's overrides.
-    unrecorded = [name for name in names if readings[name]["original"] is None]
+    unrecorded = [name for name in names if configs[name]["original"] is None]
 
     def read(name: str, mode: t.Literal["single", "raft"]) -> Original | None:
-        on_disk, texts = readings[name], readings[name][mode]
+        on_disk, texts = configs[name], configs[name][mode]
         if texts is None:
             return None
         files = Snapshot.from_texts(texts)
@@ -95,7 +95,7 @@ def of_cluster(
         return found if is_operators else without_generated(found, addresses.values(), extra_peers)
 
     # On other hosts the mode single is left over from an earlier cluster.
-    sequencers = [name for name in unrecorded if has_own_unit(readings[name])]
+    sequencers = [name for name in unrecorded if has_own_unit(configs[name])]
     sequencers += [sequencer] if sequencer in unrecorded and not records else []
     for name in sequencers:
         if found := read(name, "single"):
@@ -104,7 +104,7 @@ def of_cluster(
         return records[0]
     if damaged:
         raise OriginalError(
-            f"{STATE_DIR}/{readings[damaged[0]]['unit']}/{ORIGINAL_CONFIG} on {', '.join(damaged)} is damaged, or was "
+            f"{STATE_DIR}/{configs[damaged[0]]['unit']}/{ORIGINAL_CONFIG} on {', '.join(damaged)} is damaged, or was "
             "written by a later version of the collection. Restore it from a backup. If you remove it instead, the "
             "current configuration is recorded as the original."
         )

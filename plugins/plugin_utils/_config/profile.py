@@ -13,9 +13,10 @@ import os
 import typing as t
 from collections.abc import Iterator, Mapping
 
-from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
 from ...module_utils._member.store import operator_path
 from ...module_utils._node import flags
+from ...module_utils._records.node import RaftState
+from ...module_utils._records.store import build
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.expansion import EXPANDABLE, is_expandable
 from ...module_utils._system.host_port import port_number
@@ -25,10 +26,11 @@ from ...module_utils._types.profile import Problem, Profile, SettingFacts
 from ...module_utils._types.readings import NO_ANSWER, Probed, ProbeRequest, ProbeResult, Raw
 from .._findings.finding import Rule
 from .._findings.typed_command import typed_command
+from .._run.module_results import SecretConfig
 from .._run.running_nodes import instrumentation_ports
 from . import effective as _effective
 from . import node_yaml as _node_yaml
-from .raft_state import read_state
+from .raft_log import TRAILING_LOGS
 from .timings import HEARTBEAT, LEASE, NAMES, duration_ms, longest_lease_ms
 from .unfit import BAD_FLAG, BAD_SETTING, YAML_BROKEN
 
@@ -46,16 +48,7 @@ _PATHS = {
 _NO_LIMIT = (1 << 64) - 1
 
 
-class Material(t.TypedDict):
-    """The node's configuration with its secrets. ``base`` is its evnode.yaml and ``arguments`` JSON, both in Base64."""
-
-    working_directory: str | None
-    base: str
-    arguments: str
-    environment: t.Sequence[str]
-
-
-class Reading:
+class ProfileBuilder:
     """Data read from a sequencer's host. ``request`` tells what to probe next, ``profile`` evaluates the results."""
 
     def __init__(self, raw: Raw, overrides: Mapping[str, str]) -> None:
@@ -73,7 +66,7 @@ class Reading:
         self.settings = self._settings()
 
     def add_problem(self, rule: Rule, finding: str, remedy: str = "", *, ends_with_restart: bool = False) -> None:
-        problem: Problem = {"id": rule.id.replace("-", "_"), "found": finding, "remedy": remedy or rule.remedy}
+        problem: Problem = {"id": rule.id, "found": finding, "remedy": remedy or rule.remedy}
         if ends_with_restart:
             problem["ends_with_restart"] = True
         if problem not in self.problems:  # several checks read the same setting
@@ -170,7 +163,9 @@ class Reading:
         home, unit_settings, stop_us = raw["home"], raw["unit_settings"], properties["TimeoutStopUSec"]
         probed = self.with_files(result)
         genesis, node, signer = probed["genesis"], probed.get("node", NO_ANSWER), probed.get("signer")
-        state = read_state(raw.get("raft_state"), self._raft_yaml)
+        # A member that has lost this record is finalized again, and keeps a restart delay until then.
+        lost = RaftState(False, 0.0, bool(self._raft_yaml), TRAILING_LOGS)
+        state = build(RaftState, fields) if (fields := raw.get("raft_state")) else lost
         return {
             "unit": raw["unit"],
             "active_state": properties["ActiveState"],
@@ -232,6 +227,7 @@ class Reading:
             },
             "mode": raw["mode"],
             "provisioned": raw["provisioned"],
+            "node_id": self._member_settings.get("raft.node_id"),
             "membership": self._membership(),
             "final": state.finalized and raw["can_follow"],
             "lease_ms": self._lease_ms(),
@@ -318,7 +314,7 @@ class Reading:
             **{option: setting_text(f"{provider}.{name}") for option, name in options.items()},
         }
 
-    def material(self) -> Material:
+    def secret_config(self) -> SecretConfig:
         """Return the node's configuration with its secrets, for tasks with ``no_log`` only."""
         for finding, remedy in self.refused_paths():
             # Members get these values in files of root, which later runs trust.
@@ -481,10 +477,9 @@ class Reading:
         """Return the ports on which the node's application accepts transactions from other hosts.
 
         These are the open ports of its process, without those of ev-node. The list is empty with an execution client,
-        which accepts transactions itself and keeps them while the node is stopped, and on a slow or lazy chain, where
-        clients would be refused for too long.
+        which accepts transactions itself and keeps them while the node is stopped.
         """
-        if self.execution or self._longest_interval_s > MAX_HANDOVER_INTERVAL_S:
+        if self.execution:
             return []
         node_ports = {port for port in self._ports().values() if port is not None}
         node_ports |= instrumentation_ports(self._shown_settings())

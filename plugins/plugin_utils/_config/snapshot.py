@@ -14,6 +14,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from ...module_utils._node import flags
 from ...module_utils._node.da_polling import without_polling
+from ...module_utils._node.node_settings import NodeSettings
 from ...module_utils._system import unit_file
 from ...module_utils._types.config import ModeTexts
 from . import effective, node_yaml
@@ -63,6 +64,10 @@ class Snapshot(t.NamedTuple):
 
     def _started_settings(self) -> dict[str, object]:
         return {**self._written_settings(), **effective.file_settings(flags.parse(self.arguments).flags)}
+
+    def node_settings(self) -> NodeSettings:
+        """Return the record for the code on the node's host."""
+        return NodeSettings.select(self._started_settings())
 
     def values(self) -> dict[str, str]:
         """Return everything that affects the node as text: settings, application flags and variables."""

@@ -10,8 +10,8 @@ import math
 import typing as t
 from collections.abc import Iterable, Mapping, Sequence
 
+from ...module_utils._node.raft_timeouts import LEASE_S
 from ...module_utils._system.errors import HaError
-from ...module_utils._system.paths import LEASE_S
 from ...module_utils._types.host_facts import RttMeasurement
 from .effective import SettingError, seconds
 
@@ -25,6 +25,9 @@ MIN_RTT_MS = 60.0
 
 It only keeps a cluster's timeouts stable. A safe failover needs a much lower RTT: see ``first_poll_ms``.
 """
+_RTTS_PER_LEASE = 4
+_RTT_TOLERANCE = 1.25
+_FLUSHES_PER_VOTE = 6
 _MAX_POLL_INTERVAL_MS = 50.0
 _DEFAULTS_MS = {HEARTBEAT: 350.0, ELECTION: 1000.0, LEASE: 175.0, SEND: 200.0}
 _MIN_TIMINGS_MS = {**_DEFAULTS_MS, HEARTBEAT: 700.0, LEASE: 350.0}
@@ -79,7 +82,7 @@ def timings(rtt_max_ms: float, overrides: Mapping[str, object] | None = None) ->
         raise TimingError(f"The maximum RTT must be a non-negative number of milliseconds, not '{rtt_max_ms}'")
     # A leader hears from a follower after a round trip and a fifth of the heartbeat. With a lease of fewer than four
     # RTTs it exits if one answer is late while another member is down.
-    lease = math.ceil(4 * float(rtt_max_ms)) if rtt_max_ms > MIN_RTT_MS else 0
+    lease = math.ceil(_RTTS_PER_LEASE * float(rtt_max_ms)) if rtt_max_ms > MIN_RTT_MS else 0
     computed = {HEARTBEAT: 2 * lease, ELECTION: 4 * lease, LEASE: lease, SEND: math.ceil(3 * float(rtt_max_ms))}
     given = {
         name: duration_ms(str(overrides[f"raft.{name}"]))
@@ -123,7 +126,17 @@ def stable_rtt_ms(measured_ms: float, earlier_ms: float) -> float:
     A busy host sometimes measures a longer RTT, and changed timings restart every member.
     """
     needed_ms = max(measured_ms, MIN_RTT_MS)
-    return earlier_ms if earlier_ms / 2 <= needed_ms <= earlier_ms * 1.25 else needed_ms
+    return earlier_ms if earlier_ms / 2 <= needed_ms <= earlier_ms * _RTT_TOLERANCE else needed_ms
+
+
+def is_lease_too_short(lease_ms: float, rtt_ms: float) -> bool:
+    """Return whether the RTT has grown so much that a run would choose a longer lease. A lease of 0 is unknown."""
+    return lease_ms > 0 and rtt_ms > _RTT_TOLERANCE * max(lease_ms / _RTTS_PER_LEASE, MIN_RTT_MS)
+
+
+def max_flush_s(election_timeout: str | None) -> float:
+    """Return how long a member's flush may take, so that its vote arrives before the candidate gives up."""
+    return (duration_ms(election_timeout) if election_timeout else _DEFAULTS_MS[ELECTION]) / 1000 / _FLUSHES_PER_VOTE
 
 
 def at_least(durations: Mapping[str, str], milliseconds: float, names: Sequence[str]) -> dict[str, str]:

@@ -9,7 +9,7 @@ The quorum is that of the Raft membership, which is fixed when the cluster is cr
 
 from __future__ import annotations
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from collections.abc import Set as AbstractSet
 
 from ...module_utils._node.quorum import quorum
@@ -20,11 +20,13 @@ from .._findings.typed_command import typed_command
 from .._health.in_sync import ADDRESS_HINT, REPLACE_HINT
 from .._run.actions import Absence, select_actions
 from .._run.chain import ChainFacts
+from .._run.identity import cluster_suffix
 from .._run.maintenance import in_maintenance
 from .._run.members import Host
+from .._run.mismatch import advise_on_missing
 from .._run.prerequisites import advise, maintenance_error
 from .._run.results import failure_of
-from .._run.run import Run, cluster_suffix
+from .._run.run import Run
 
 
 def find_blank_members(run: Run, stages: AbstractSet[str]) -> dict[str, str]:
@@ -67,7 +69,7 @@ def tolerated_members(
         )
     if run.sequencer in unread:
         raise HaError(
-            f"Some members could not be queried: {reasons}. Nothing was changed. {describe_missing_reference(run)}"
+            f"Some members could not be queried: {reasons}. Nothing was changed. {describe_missing_stand_in(run)}"
         )
     return list(unread)
 
@@ -82,7 +84,7 @@ def advise_on_unread(run: Run, names: Collection[str]) -> str:
     return f"Bring back {', '.join(names)} and run the same command again.{hints}"
 
 
-def describe_missing_reference(run: Run) -> str:
+def describe_missing_stand_in(run: Run) -> str:
     return (
         f"This run needs the settings of {run.sequencer}, the host in evnode_sequencer, and the other members' records "
         f"of them are missing or disagree. If {typed_command('status')} shows a cluster, move "
@@ -90,27 +92,43 @@ def describe_missing_reference(run: Run) -> str:
     )
 
 
-def require_membership(
-    run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], missing: Sequence[str], differences: str
-) -> None:
+def require_membership(run: Run, stages: AbstractSet[str], differences: str) -> None:
     """Refuse an action on a cluster whose members are not those of the inventory.
 
-    Such a run would count a smaller quorum, and write Raft peers that are not the cluster's. ``missing``: node ids of
-    members that the inventory lacks. ``differences``: sentences about all differences, empty if there is none.
+    Such a run would count a smaller quorum, and write Raft peers that are not the cluster's. ``differences``:
+    sentences about all differences, empty if there is none.
     """
     action = min(select_actions(stages, lambda action: action.needs_membership), default=None)
+    if stages == {"verify"} and run.roster.missing:
+        action = "verify"  # it would find no leader if that is the missing member
     if action is None or not differences:
         return
-    remedy = f"To change the members to those of the inventory, run {advise(run, 'migrate')}"
-    if missing:
-        size, names = _cluster_size(hosts), ", ".join(missing)
-        remedy = f"Put {names} back into the inventory, even if the host is down."
-        if size - len(missing) <= quorum(size):
-            remedy = f"{describe_quorum(size, size - len(missing))} Put {names} back into the inventory."
-        remedy = f"Removing a host from the inventory does not remove its vote. {remedy} {REPLACE_HINT}"
+    size, missing = len(run.roster.members), len(run.roster.missing)
+    if missing and size - missing <= quorum(size):
+        differences = f"{differences} {describe_quorum(size, size - missing)}"
     raise HaError(
         f"The action {action} needs an inventory that matches the Raft membership. {differences} Nothing was changed. "
-        f"{remedy}"
+        f"{advise_on_differences(run)}"
+    )
+
+
+def advise_on_differences(run: Run) -> str:
+    """Return the remedy for an inventory that differs from the Raft membership."""
+    change = f"To change the members to those of the inventory, run {advise(run, 'migrate')}"
+    missing, count = run.roster.missing, len(run.names)
+    if not missing:
+        return f"Correct the inventory. {change}"
+    can_change = count >= 3 and count % 2 == 1 and len(missing) < quorum(len(run.roster.members))
+    return (
+        f"Removing a host from the inventory does not remove its vote. {advise_on_missing(run.roster)} "
+        f"{change if can_change else REPLACE_HINT}"
+    )
+
+
+def describe_missing_sequencer(run: Run) -> str:
+    return (
+        "The inventory lacks a member of the cluster, and has no host in evnode_sequencer. "
+        f"{advise_on_missing(run.roster)} One member must be in that group."
     )
 
 

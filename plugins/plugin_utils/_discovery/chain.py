@@ -14,32 +14,41 @@ from datetime import datetime, timezone
 from ...module_utils._member.member import profile_of
 from ...module_utils._node.quorum import quorum
 from ...module_utils._system.errors import HaError
-from ...module_utils._system.host_port import join_address
+from ...module_utils._system.host_port import host_of, join_address
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import EmptyProfile, Profile
 from .._config.secret_files import root_paths, secret_files, sources
+from .._config.snapshot import Snapshot
+from .._config.sources import cluster_configs
 from .._findings.typed_command import typed_command
 from .._health import table as _status_table
+from .._health.in_sync import REPLACE_HINT
 from .._preflight.evidence import DA
-from .._preflight.sequencer_problems import CHAIN_STALLED, findings_of
+from .._preflight.sequencer_blocks import CHAIN_STALLED
+from .._preflight.sequencer_problems import findings_of
 from .._run import members as _members
 from .._run.actions import ACTIONS, Absence, select_actions
 from .._run.addresses import host_and_port
-from .._run.chain import ChainFacts, ChainState, Cluster, Endpoint, OutdatedSequencer
+from .._run.chain import ChainFacts, ChainState, Cluster, Endpoint, OutdatedSequencer, Removals
 from .._run.cluster_end import ALONE, find_cluster_end, is_full_node_of_own_cluster
 from .._run.connection_errors import is_sudo_error
+from .._run.halt import read_halts
+from .._run.identity import cluster_suffix
 from .._run.members import Host, hosts_from
+from .._run.mismatch import advise_on_missing, list_changed_ids
 from .._run.prerequisites import refuse_during_halt
 from .._run.registered import Result
 from .._run.request import PREPARE, STAGES
 from .._run.results import unreadable
 from .._run.rules import RULES
-from .._run.run import Run, cluster_suffix
+from .._run.run import Run
 from .._run.running_nodes import value
 from .._run.vault import Verbatim
 from . import availability as _availability
+from .execution_clients import list_client_units
 from .installed import find_installed
 from .seed import choose_seed, refuse_downtime_in_prepare
+from .upgrade import list_upgrades
 
 CHANGING = frozenset({"provision", "secrets", "sync", "config", "clients", "cutover", "finalize", "repair"})
 """Stages that change hosts, and the action that runs some of them."""
@@ -48,11 +57,12 @@ CHANGING = frozenset({"provision", "secrets", "sync", "config", "clients", "cuto
 def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     """Return the result of discovery, which all later stages use. Raises HaError."""
     for result in run.results.discovered.values():
-        if (result or {}).get("unsafe"):
+        if result and result.get("unsafe"):
             raise HaError(result["msg"])
     _refuse_limit(run)
-    _refuse_different_settings(run)
     stages, unread = _stages(run), unreadable(run.results.discovered, "sequencer")
+    _refuse_mix_up(run, stages)
+    _refuse_different_settings(run)
     unread |= _availability.find_blank_members(run, stages)
     profiles = {name: profile for name, profile in run.profiles.items() if name not in unread}
     hosts, sequencer = hosts_from({name: profiles.get(name) for name in run.names}), run.sequencer
@@ -61,6 +71,7 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
     refuse_during_halt(run, stages)
     state, outdated = _find_state(run, hosts, stages)
     _refuse_wrong_access(run, stages, hosts, unread)
+    _refuse_missing_sequencer(run, stages)
     _refuse_wiped_sequencer(run, stages, hosts)
     down = _availability.tolerated_members(run, stages, hosts, unread)
     if not down:
@@ -89,6 +100,7 @@ def describe_chain(run: Run) -> Verbatim[ChainFacts]:
         _limit_repair(run, hosts, chain)
     elif chain["state"] in ("single", "regroup"):
         chain["joining"] = [name for name in run.joiners if name not in chain["raft_members"]]
+    chain["to_upgrade"] = list_upgrades(run, stages, hosts, chain["state"])
     return chain
 
 
@@ -109,7 +121,7 @@ def _limit_repair(run: Run, hosts: Mapping[str, Host], chain: ChainFacts) -> Non
     """Leave out of ``chain`` what a repair must not do."""
     if chain["state"] == "single":
         # The services still have the settings of the cluster that has ended. A host that missed its end stays as it is.
-        chain["cluster"] = cluster(run, max(host.cluster for host in hosts.values()))
+        chain["cluster"] = cluster(run, max(host.cluster for host in hosts.values()), run.ids)
         others = [name for name, host in hosts.items() if host.mode in (Mode.ABSENT, Mode.RAFT, Mode.LOST)]
         chain["down"] = sorted({*chain["down"], *others})
         return
@@ -140,6 +152,16 @@ def _find_state(
     return _members.migration_state({name: host.mode for name, host in hosts.items()}, sequencer or None), None
 
 
+def _find_unfinished_removals(run: Run, newest: int) -> Removals | None:
+    """Return those of a membership change that was interrupted after its rollback. A host may be listed again."""
+    recorded = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["removals"]).get(run.sequencer)
+    if not recorded or recorded["cluster"]["number"] != newest:
+        return None
+    listed = set(run.addresses.values())
+    members = {node_id: each for node_id, each in recorded["members"].items() if host_of(each) not in listed}
+    return {"cluster": recorded["cluster"], "members": members}
+
+
 def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], state: ChainState) -> ChainFacts:
     """Return the facts of a chain for which this run has nothing to do yet."""
     profiles, modes = run.profiles, {name: host.mode for name, host in hosts.items()}
@@ -153,9 +175,10 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
         "producing": run.settings.hide(_describe_producer(run.sequencer, profile, state)),
         "before": _status_table.rows_from_modes(modes),
         "sequencer": profile or EmptyProfile(),
-        "cluster": cluster(run, newest + 1),
+        "cluster": cluster(run, newest + 1, {name: run.roster.entries[name].listed_id for name in run.names}),
         "old": None,
         "taken_out": {},
+        "removals": _find_unfinished_removals(run, newest) if state == "single" else None,
         "peer_ids": {name: (profiles[name]["peer_id"] if name in profiles else None) or "" for name in run.names},
         "unread": {},
         "down": [],
@@ -170,11 +193,14 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
         "waiting": [],
         "starting": [],
         "joining": [],
+        "to_upgrade": [],
         "away": 0,
         "seed": "",
         "seed_from": "",
         "installed": find_installed(run, stages, hosts, state),
         "execution_rpc": {},
+        "execution_units": list_client_units(run),
+        "client_copy_problem": "",
         "secrets": secret_files(profile) if profile else [],
         "secret_root_paths": root_paths(profile) if profile else [],
         "secret_sources": sources(profile) if profile else [],
@@ -185,18 +211,19 @@ def _read_facts(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], s
 def _compare_membership(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], chain: ChainFacts) -> None:
     """Record in ``chain`` whether the run keeps the running cluster, replaces a host, or creates a new cluster."""
     sequencer, newest = run.sequencer, max(host.cluster for host in hosts.values())
-    running = cluster(run, newest)
+    running = cluster(run, newest, run.ids)
     wiped = str(run.settings.get("evnode_wiped") or "")
     diff = _members.compare_membership(hosts, sequencer, running["members"], wiped)
+    diff.differences.extend(sentence for _name, sentence in list_changed_ids(run.roster))
     by_mode = _members.group_by_mode(hosts, sequencer, running["members"])
     chain.update({"raft_members": by_mode.raft_members, "waiting": by_mode.waiting, "away": by_mode.away})
     chain.update(
         {"membership_differences": diff.differences, "missing": diff.left_out, "readdressed": diff.readdressed}
     )
-    _availability.require_membership(run, stages, hosts, diff.left_out, " ".join(diff.differences))
+    _availability.require_membership(run, stages, " ".join(diff.differences))
     # A plan alone shows what a run without tags would do.
     prepares = "repair" not in stages and (chain["changes"] or (bool(stages) and stages <= {"preflight", "plan"}))
-    if prepares and diff.differences and run.reference["kind"] == "stand-in":
+    if prepares and diff.differences and run.sequencer_choice["kind"] == "stand-in":
         if not chain["unread"]:
             raise HaError(
                 f"Cannot change the members of the cluster without {run.inventory_sequencer}, the host in "
@@ -210,9 +237,13 @@ def _compare_membership(run: Run, stages: AbstractSet[str], hosts: Mapping[str, 
         membership = _members.membership_of(hosts, sequencer)
         error = _members.membership_change_error(hosts, sequencer, diff.left_out, len(membership))
         if error:
-            raise HaError(f"Cannot change the members of the cluster: {error} Nothing was changed.")
+            remedy = f" {advise_on_missing(run.roster)}" if run.roster.missing else ""
+            raise HaError(f"Cannot change the members of the cluster: {error} Nothing was changed.{remedy}")
+        if not chain["unread"]:  # otherwise stopped members are started first, and then preflight refuses the run
+            _refuse_incomplete_inventory(run)
         taken_out = {node_id: membership[node_id] for node_id in diff.left_out}
         chain.update({"state": "regroup", "old": running, "taken_out": taken_out})
+        chain["removals"] = {"cluster": running, "members": taken_out}
     else:
         chain["cluster"] = running
         if prepares and hosts.get(wiped, Host()).mode in (Mode.ABSENT, Mode.FOLLOWER):
@@ -252,26 +283,24 @@ def _describe_producer(sequencer: str, profile: Profile | None, state: ChainStat
     return f"{sequencer} is the single sequencer. It was at height {profile['node']['height']} when this run started."
 
 
-def cluster(run: Run, number: int) -> Cluster:
-    """Return ports, Raft directory, quorum and members of the cluster with this number.
+def cluster(run: Run, number: int, ids: Mapping[str, str]) -> Cluster:
+    """Return ports, Raft directory, quorum and members of the cluster with this number. ``ids`` lack its suffix.
 
     Every new cluster gets the next number. Node ids, Raft directory and port depend on it, so that a member of an old
     cluster that comes back gets no votes. The names of the first cluster have no suffix. Clusters alternate between two
-    ports, and the handover uses the other one.
+    ports, and the handover uses the other one. The members are sorted by node id, so that nothing that is built from
+    them depends on the order of the inventory.
     """
     number = max(number, 1)
     suffix = cluster_suffix(number)
-    profile = run.profiles.get(run.sequencer)
-    home = profile["home"] if profile else ""
-    raft_dir = (run.settings.get("evnode_config_overrides") or {}).get("raft.raft_dir") or posixpath.join(home, "raft")
     first = run.settings.get("evnode_raft_port")
     port = first + (number - 1) % 2
-    addresses, ids = run.addresses, run.ids
+    addresses = run.addresses
     return {
         "number": number,
         "port": port,
         "handover_port": first + number % 2,
-        "raft_dir": f"{raft_dir}{suffix}",
+        "raft_dir": f"{_find_raft_dir(run)}{suffix}",
         "quorum": quorum(len(run.names)),
         "members": [
             {
@@ -281,9 +310,43 @@ def cluster(run: Run, number: int) -> Cluster:
                 "raft_address": join_address(addresses[name], port),
                 "sequencer": name in run.sequencers,
             }
-            for name in run.names
+            for name in sorted(run.names, key=ids.__getitem__)
         ],
     }
+
+
+def _find_raft_dir(run: Run) -> str:
+    """Return the Raft directory without a cluster's suffix. An unknown setting may be the one that was to name it."""
+    for on_disk in cluster_configs(run).values() if run.settings.are_held else ():
+        if on_disk["raft"] and (in_use := Snapshot.from_texts(on_disk["raft"]).settings().get("raft.raft_dir")):
+            return str(in_use).removesuffix(cluster_suffix(on_disk["cluster"]))
+    profile, overrides = run.profiles.get(run.sequencer), run.settings.get("evnode_config_overrides") or {}
+    return str(overrides.get("raft.raft_dir") or posixpath.join(profile["home"] if profile else "", "raft"))
+
+
+def _refuse_mix_up(run: Run, stages: AbstractSet[str]) -> None:
+    """A repair starts stopped members first. That needs only what each host says about itself."""
+    if not run.mix_up or run.chain or "status" in stages:
+        return
+    if "repair" not in stages or read_halts(run):
+        raise HaError(f"{run.mix_up} Nothing was changed.")
+
+
+def _refuse_missing_sequencer(run: Run, stages: AbstractSet[str]) -> None:
+    """Without that host, the state of the chain is unknown, and any other refusal would only report that."""
+    if run.sequencer or not run.roster.missing or run.chain or stages & {"repair", "status", "halt", "resume"}:
+        return
+    raise HaError(f"{_availability.describe_missing_sequencer(run)} Nothing was changed.")
+
+
+def _refuse_incomplete_inventory(run: Run) -> None:
+    """Preflight would only report the number of hosts, and not which member is missing."""
+    count = len(run.names)
+    if run.roster.missing and (count < 3 or count % 2 == 0):
+        raise HaError(
+            f"The inventory lacks a member of the cluster, and its {count} hosts cannot form a new one, which needs an "
+            f"odd number of at least 3. Nothing was changed. {advise_on_missing(run.roster)} {REPLACE_HINT}"
+        )
 
 
 def _refuse_limit(run: Run) -> None:
@@ -296,11 +359,11 @@ def _refuse_limit(run: Run) -> None:
 
 
 def _refuse_different_settings(run: Run) -> None:
-    reference = run.sequencer or run.names[0]
+    sequencer = run.sequencer or run.names[0]
     settings = {
         name: {key: run.settings.get(key, name) for key, rules in RULES.items() if rules.alike} for name in run.names
     }
-    differences = _members.describe_differing_settings(settings, reference)
+    differences = _members.describe_differing_settings(settings, sequencer)
     if differences:
         raise HaError(
             f"Some settings must be the same on all members, but differ. {' '.join(differences)} Set them once, in "
@@ -351,9 +414,8 @@ def _refuse_wrong_access(
         raise HaError(
             f"Ansible cannot become root on {', '.join(locked)}: {min(locked.values())}. Nothing was changed."
         )
-    units = sorted(
-        {unit for units in run.results.parts(Result.DISCOVERY_SELF, "member_units").values() for unit in units}
-    )
+    member_units = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["member_units"])
+    units = sorted({unit for units in member_units.values() for unit in units})
     if units and all(host.mode == Mode.ABSENT for name, host in hosts.items() if name not in unread):
         raise HaError(
             f"No host has the unit {run.settings.get('evnode_service')}, but they are members of a cluster with the "
@@ -396,7 +458,7 @@ def _refuse_wiped_sequencer(run: Run, stages: AbstractSet[str], hosts: Mapping[s
     if run.chain or stages & ACTIONS.keys() or not name or run.settings.get("evnode_wiped") != name:
         return
     if hosts[name].mode in (Mode.ABSENT, Mode.FOLLOWER):
-        raise HaError(f"Cannot replace {name}. Nothing was changed. {_availability.describe_missing_reference(run)}")
+        raise HaError(f"Cannot replace {name}. Nothing was changed. {_availability.describe_missing_stand_in(run)}")
     if hosts[name].mode in (Mode.SINGLE, Mode.UNMANAGED):
         raise HaError(
             f"evnode_wiped is {name}, but that host has the unit of a single sequencer. Wipe the host first, or "

@@ -17,7 +17,7 @@ from .._run.registered import Result
 from .._run.run import Run
 
 _CLEANUP = frozenset({"clients", "rollback", "remove"})
-"""After a rollback, these remove what was deleted from the inventory."""
+"""After a rollback, these close a watch port that nothing needs."""
 
 
 def find_installed(
@@ -26,8 +26,11 @@ def find_installed(
     if earlier := run.find_chain():
         return earlier["installed"]  # a membership change reads the hosts again after its rollback
     is_single = state == "single"
-    if is_single and stages <= _CLEANUP:
-        return {}
-    # Any other run on a single sequencer may be continuing an interrupted membership change.
+    # A run on a single sequencer may be continuing an interrupted membership change.
     clusters = {name: host.cluster for name, host in hosts.items() if is_single or host.mode in (Mode.RAFT, Mode.LOST)}
-    return merge_installed(run.results.parts(Result.DISCOVERY_SELF, "installed"), clusters)
+    installed = merge_installed(run.results.parts(Result.DISCOVERY_SELF, lambda each: each["installed"]), clusters)
+    if is_single:
+        installed.pop("evnode_execution_peering", None)  # the clients' restart is no risk before there is a cluster
+    if is_single and stages <= _CLEANUP:
+        installed.pop("evnode_watch_port", None)
+    return installed

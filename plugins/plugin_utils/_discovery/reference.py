@@ -9,20 +9,22 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ...module_utils._system.errors import HaError
-from .._config.sources import readings_of
+from .._config.sources import configs_of
 from .._run.actions import select_actions
-from .._run.chain import Reference
+from .._run.chain import SequencerChoice
 from .._run.members import Host, hosts_from
-from .._run.reference import describe_inventory_edit, find_recorded_sequencer, list_stand_ins, needs_stand_in
 from .._run.run import Run
+from .._run.sequencer_host import describe_inventory_edit, find_recorded_sequencer, list_stand_ins, needs_stand_in
 from .._run.vault import Verbatim
 
 
-def choose_reference(run: Run) -> Verbatim[Reference]:
-    """Return the reference. Raises HaError if the run must wait for an edit of the inventory."""
+def choose_reference(run: Run) -> Verbatim[SequencerChoice]:
+    """Return that member. Raises HaError if the run must wait for an edit of the inventory."""
     # A run that reads the hosts again is about to roll back, and must keep its coordinator.
     if run.chain or len(run.sequencers) > 1 or not run.sequencer:
-        return {"name": run.sequencer, "kind": run.reference["kind"], "notice": ""}
+        return {"name": run.sequencer, "kind": run.sequencer_choice["kind"], "notice": ""}
+    if run.mix_up:  # the next task refuses the run, or starts stopped members first
+        return {"name": run.sequencer, "kind": "inventory", "notice": ""}
     profiles, listed, tags = run.profiles, run.inventory_sequencer, run.tags.selected
     hosts = hosts_from({name: profiles.get(name) for name in run.names})
     target = run.settings.rollback_target if "rollback" in tags else ""
@@ -40,7 +42,7 @@ def choose_reference(run: Run) -> Verbatim[Reference]:
     return {"name": listed, "kind": "inventory", "notice": ""}
 
 
-def _follow_records(run: Run, recorded: str, target: str) -> Reference:
+def _follow_records(run: Run, recorded: str, target: str) -> SequencerChoice:
     fact = f"A rollback has made {recorded} the single sequencer."
     if target:
         raise HaError(f"{fact} A rollback to {target} could fork the chain. Nothing was changed.")
@@ -50,12 +52,12 @@ def _follow_records(run: Run, recorded: str, target: str) -> Reference:
     return {"name": recorded, "kind": "recorded", "notice": fact}
 
 
-def _find_stand_in(run: Run, hosts: Mapping[str, Host]) -> Reference | None:
+def _find_stand_in(run: Run, hosts: Mapping[str, Host]) -> SequencerChoice | None:
     listed = run.inventory_sequencer
     host = hosts.get(listed, Host())
     if not needs_stand_in(host, is_wiped=run.settings.get("evnode_wiped") == listed):
         return None
-    records = {name: on_disk["original"] for name, on_disk in readings_of(run).items() if on_disk["original"]}
+    records = {name: on_disk["original"] for name, on_disk in configs_of(run).items() if on_disk["original"]}
     names = list_stand_ins(hosts, run.ids, records, listed)
     if not names:
         return None

@@ -19,6 +19,7 @@ from .._run.chain import ChainFacts, Seed
 from .._run.members import Host, list_needing_rebuild
 from .._run.prerequisites import advise
 from .._run.run import Run
+from .execution_clients import find_copy_problem
 
 
 def choose_seed(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], chain: ChainFacts) -> None:
@@ -31,6 +32,9 @@ def choose_seed(run: Run, stages: AbstractSet[str], hosts: Mapping[str, Host], c
     if earlier:
         chain["seed_from"], chain["seed"] = chain["seed_from"] or earlier["seed_from"], chain["seed"] or earlier["seed"]
     chain["seed_from"] = chain["seed_from"] or _seed_source(run, chain, hosts)
+    if profile and profile["execution"]:
+        targets = chain["joining"] or [name for name in run.joiners if name not in chain["raft_members"]]
+        chain["client_copy_problem"] = find_copy_problem(run, chain["seed_from"], targets)
     chain["seed"] = chain["seed"] or _seed(run, chain, profile)
 
 
@@ -74,7 +78,7 @@ def _seed(run: Run, chain: ChainFacts, profile: Profile | None) -> Seed:
     elif setting == "auto" and chain["state"] in ("regroup", "replace") and not has_source:
         # The sequencer's host may lead the cluster, and a copy from it would stop the leader.
         return "follow"
-    return chosen_seed(setting, profile, str(run.settings.get("evnode_execution_service") or ""))
+    return chosen_seed(setting, profile, copies_client=not chain["client_copy_problem"])
 
 
 def _seed_source(run: Run, chain: ChainFacts, hosts: Mapping[str, Host]) -> str:

@@ -11,10 +11,10 @@ from collections.abc import Collection, Mapping, Sequence
 
 
 class Template(t.NamedTuple):
-    """``tags``: its job tags. ``survey``: the variables that it asks for."""
+    """``playbook``: empty for the migration. ``survey``: the variables that it asks for."""
 
     name: str
-    tags: str
+    playbook: str
     survey: tuple[str, ...] = ()
     kind: str = "template"
 
@@ -22,18 +22,19 @@ class Template(t.NamedTuple):
         return f'the {self.kind} "{self.name}"'
 
 
-_PLAN = "preflight,plan"
 _COPY = ("evnode_seed", "evnode_seed_from", "evnode_copy_accept_downtime")
-_BINARY = ("evnode_program", "evnode_program_sha256", "evnode_allow_unguarded")
-_WORKFLOW = Template("evnode: plan, approve, migrate", "", ("evnode_wiped", *_COPY), kind="workflow")
+_NODE = ("evnode_program", "evnode_program_sha256")
+_BINARIES = (*_NODE, "evnode_execution_program", "evnode_execution_program_sha256")
+_RISKS = ("evnode_accept_forced_inclusion", "evnode_accept_unverified_hosts")
 TEMPLATES = (
-    _WORKFLOW,
-    Template("evnode: status", "status"),
+    Template("evnode: plan, approve, migrate", "", ("evnode_wiped", *_COPY, "evnode_rpc_port"), kind="workflow"),
+    Template("evnode: status", "status", ("evnode_fail_on_degraded",)),
     Template("evnode: verify", "verify"),
-    Template("evnode: plan", _PLAN),
+    Template("evnode: plan", "plan"),
     Template("evnode: repair", "repair"),
     Template("evnode: lead", "lead", ("evnode_successor",)),
     Template("evnode: restart", "restart", ("evnode_restart", "evnode_reboot", "evnode_repair_da")),
+    Template("evnode: check, approve, upgrade", "restart", _BINARIES, kind="workflow"),
     Template("evnode: maintenance", "maintenance", ("evnode_maintenance",)),
     Template("evnode: halt", "halt", ("evnode_halt",)),
     Template("evnode: resume", "resume", ("evnode_maintenance", "evnode_halt")),
@@ -44,14 +45,18 @@ TEMPLATES = (
         "rollback",
         ("evnode_rollback_to", "evnode_rollback_lost", "evnode_repair_da"),
     ),
-    Template("evnode: migrate", "", ("evnode_approved_plan",)),
-    Template("evnode: upgrade", "restart", (*_BINARY, "evnode_execution_program", "evnode_execution_program_sha256")),
+    Template("evnode: migrate", "", ("evnode_approved_plan", "evnode_rpc_port", "evnode_edit_compose", *_RISKS)),
+    Template("evnode: upgrade", "restart", (*_BINARIES, "evnode_execution_chain_file", "evnode_allow_unguarded")),
     Template(
         "evnode: resume after an upgrade",
         "resume",
-        ("evnode_halt", *_BINARY, "evnode_resume_accept_lag", "evnode_resume_destroyed"),
+        ("evnode_halt", *_NODE, "evnode_allow_unguarded", "evnode_resume_accept_lag", "evnode_resume_destroyed"),
     ),
     Template("evnode: forced rollback", "rollback", ("evnode_rollback_trust", "evnode_rollback_lost")),
+    Template("evnode: backup with secrets", "backup", ("evnode_backup_secrets",)),
+    Template("evnode: adopt", "adopt", ("evnode_adopt_undo", "evnode_edit_compose")),
+    Template("evnode: drill", "drill"),
+    Template("evnode: remove", "remove", ("evnode_uninstall",)),
     Template("evnode: take over the run lock", "repair", ("evnode_take_over",)),
 )
 """The first match is named, so those for operators come before those for administrators."""
@@ -63,10 +68,8 @@ _FOR_ADMINISTRATORS = "ask an AWX administrator"
 
 def find_template(tags: Collection[str], variables: Collection[str]) -> Template | None:
     """Return the template that runs these tags, and whose survey asks for all these variables."""
-    wanted = ",".join(tags)
-    if tags and set(tags) <= set(_PLAN.split(",")):
-        wanted = _PLAN
-    return next((each for each in TEMPLATES if each.tags == wanted and _asks_for(each, variables)), None)
+    wanted = "plan" if tags and set(tags) <= {"preflight", "plan"} else ",".join(tags)
+    return next((each for each in TEMPLATES if each.playbook == wanted and _asks_for(each, variables)), None)
 
 
 def describe_launch(tags: Sequence[str], variables: Mapping[str, str]) -> str:

@@ -75,10 +75,9 @@ def make_literal(value: str) -> str:
 
 def own_command() -> str:
     """Return the command that has started this run, without its extra variables."""
-    tags = _own_tags()
+    tags, playbooks = _own_tags(), context.CLIARGS.get("args") or [_PLAYBOOK]
     if is_job():
-        return describe_job(tags)  # several templates have the same tags
-    playbooks = context.CLIARGS.get("args") or [_PLAYBOOK]
+        return describe_job(tags) if tags else f"a job with the playbook {playbooks[-1]}"
     return shlex.join(["ansible-playbook", *playbooks, *_options(), *(["--tags", ",".join(tags)] if tags else [])])
 
 
@@ -102,7 +101,7 @@ def _resolve_for_job(message: str) -> str:
         return describe_launch(tags, dict(_OPTION.findall(found[0])))
 
     def replace_options(found: re.Match[str]) -> str:
-        return f" {describe_answers(_own_tags(), dict(_OPTION.findall(found[0])))}"
+        return f" {describe_answers(_own_tags() or _own_action(), dict(_OPTION.findall(found[0])))}"
 
     command = re.escape(playbook_command("NAME")).replace("NAME", r"(?P<playbook>\w+)")
     message = re.sub(f"{command}{_OPTIONS}*", replace_command, message)
@@ -152,8 +151,19 @@ def is_job() -> bool:
     return "ORIGINAL_STDOUT_CALLBACK" in os.environ
 
 
+def describe_verbosity() -> str:
+    """Return how to see every task of a run, as a sentence."""
+    return f"{'Launch it with verbosity 1' if is_job() else 'Add -v'} to see every task."
+
+
 def _own_tags() -> list[str]:
     return sorted({*context.CLIARGS.get("tags", ())} - {"all"})
+
+
+def _own_action() -> list[str]:
+    """Return the tag for which this run's playbook stands."""
+    name = Path(str((context.CLIARGS.get("args") or [_PLAYBOOK])[-1])).stem
+    return [name] if name != "migrate" and _has_playbook(name) else []
 
 
 def _names_playbooks() -> bool:

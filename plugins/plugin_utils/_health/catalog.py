@@ -44,6 +44,9 @@ def _declare(identity: str, *severities: str, remedy: str = "", playbook: str | 
 
 SPLIT_BRAIN = _declare("split-brain", DOWN)
 """Two nodes sign blocks of this chain. [Stop one immediately](../troubleshoot/outage.md)"""
+FORK = _declare("fork", DOWN, DEGRADED)
+"""Members have [different histories](../troubleshoot/fork.md#fork), or may have. Only degraded if a single sequencer's
+full nodes differ from it"""
 NO_QUORUM = _declare("no-quorum", DOWN)
 NO_LEADER = _declare(
     "no-leader",
@@ -65,13 +68,42 @@ BLOCKS_STRANDED = _declare("blocks-stranded", DOWN)
 SEQUENCER_STOPPED = _declare("sequencer-stopped", DOWN)
 """There is no cluster, and the single sequencer is not running"""
 PRODUCTION_UNKNOWN = _declare("production-unknown", DOWN, DEGRADED)
-"""No running node could be queried. Only degraded for a sequencer in a container without a published RPC port"""
+"""No running node could be queried. Only degraded for a sequencer that is not in a unit yet"""
 UNREACHABLE = _declare("unreachable", DEGRADED, NOTICE)
 MEMBER_STOPPED = _declare("member-stopped", DEGRADED)
 MEMBER_SILENT = _declare("member-silent", DEGRADED)
 RAFT_SILENT = _declare("raft-silent", DEGRADED, remedy=CHECK_JOURNAL)
 CANNOT_START = _declare("cannot-start", DEGRADED)
 """A [member is down](../troubleshoot/outage.md#member-down)"""
+STATE_LOST = _declare("state-lost", DEGRADED)
+"""A member's [Raft state is missing or an older copy](../troubleshoot/outage.md#raft-state-lost), so its unit does not
+start the node"""
+CANNOT_RESTART = _declare("cannot-restart", DEGRADED)
+NOT_ENABLED = _declare("not-enabled", DEGRADED)
+TOOL_MISSING = _declare("tool-missing", DEGRADED)
+"""A running member [would not start again](../operate/status.md#fault-tolerance), or lacks a tool"""
+RESTART_UNCHECKED = _declare("restart-unchecked", NOTICE, playbook="status")
+"""That could not be checked"""
+SLOW_DISK = _declare(
+    "slow-disk",
+    DEGRADED,
+    NOTICE,
+    remedy="Check the load and I/O limits of the disks with its Raft directory and block store, or use faster disks.",
+)
+"""A node spends most of its time in flushes. Only a notice if they are [fast enough for a
+failover](../operate/failover.md#a-slow-disk)"""
+PATH_MTU = _declare(
+    "path-mtu",
+    DEGRADED,
+    remedy="Allow ICMP 'fragmentation needed' between these hosts, or lower their interfaces' MTU to that of the path.",
+)
+"""Small packets arrive at another member, but full-size ones are dropped"""
+RAFT_TIMINGS = _declare("raft-timings", DEGRADED)
+"""The RTT between two members has grown beyond what their Raft timeouts allow"""
+CLOCK_OFFSET = _declare("clock-offset", DEGRADED, NOTICE, remedy="Synchronize the clocks with NTP.")
+"""The members' clocks differ by more than half the block time. A notice from a tenth"""
+CLOCK_UNSYNCHRONIZED = _declare("clock-unsynchronized", NOTICE, remedy="Check its NTP client.")
+"""A member's clock is not synchronized, while that of another is"""
 HALTED = _declare("halted", DOWN)
 """An operator has [halted the chain](../operate/halt.md)"""
 PARTLY_HALTED = _declare("partly-halted", DEGRADED)
@@ -107,6 +139,9 @@ for up to 10 s after its start"""
 NOT_IN_INVENTORY = _declare("not-in-inventory", DEGRADED)
 NOT_JOINED = _declare("not-joined", DEGRADED, playbook="repair")
 """A Raft member is missing from the inventory, or its host is not configured for the cluster"""
+INVENTORY_MISMATCH = _declare("inventory-mismatch", DEGRADED)
+"""The inventory gives a host [another member's name](../operate/members.md#host-names-and-addresses), or another node
+ID or address than it has in the cluster"""
 PRODUCER_UNKNOWN = _declare(
     "producer-unknown",
     DEGRADED,
@@ -114,10 +149,10 @@ PRODUCER_UNKNOWN = _declare(
 )
 """New blocks arrive, but their producer could not be queried"""
 SECOND_NODE = _declare("second-node", DEGRADED, NOTICE)
-"""A process that may sign blocks [runs outside the unit](../design/fencing.md#detection), and its role or chain is
+"""A process that may sign blocks [runs outside the unit](../design/handover.md#detection), and its role or chain is
 unknown. Only a notice if it cannot read the signing key"""
-SECOND_HISTORY = _declare("second-history", DEGRADED)
-"""A member has an [orphaned block](../troubleshoot/fork.md#orphaned-block)"""
+SECOND_HISTORY = _declare("second-history", DEGRADED, NOTICE)
+"""A member has an [orphaned block](../troubleshoot/fork.md#orphaned-block). Only a notice if all have it"""
 RAFT_FIREWALL = _declare("raft-firewall", DEGRADED)
 RAFT_ACCOUNTS = _declare("raft-accounts", DEGRADED)
 STORE_LINK = _declare("store-link", DEGRADED)
@@ -127,6 +162,8 @@ GUARD_RAFT_LOG = _declare("guard-raft-log", DEGRADED)
 GUARD_MARGIN = _declare("guard-margin", DEGRADED)
 STORE_FLUSH = _declare("store-flush", DEGRADED)
 WATCH = _declare("watch", DEGRADED)
+DRAIN = _declare("drain", DEGRADED)
+RECORDS = _declare("records", DEGRADED)
 SERVICE_DUTIES = _declare("service-duties", DEGRADED)
 PROTECTIONS_UNKNOWN = _declare("protections-unknown", DEGRADED)
 """A [protection is missing](../operate/status.md#missing-protections), or could not be checked"""
@@ -138,9 +175,13 @@ CLIENT_PORT_NOT_ROUTED = _declare("client-port-not-routed", DEGRADED, NOTICE)
 """The proxy is wanted, but a port on loopback [is not named](../migrate/clients.md#tls-in-front-of-every-member) or not
 intercepted yet. A notice if `evnode_proxy_ports` lists only other ports"""
 CLIENT_PROXY_OUTDATED = _declare("client-proxy-outdated", NOTICE, playbook="repair")
-"""The proxy is from version 1.1.0, which programs on a member bypass"""
+"""The proxy is an outdated one, which programs on a member bypass"""
 CLIENT_PROXY_EXPOSED = _declare("client-proxy-exposed", NOTICE, playbook="repair")
-"""The proxy serves HAProxy's CLI to local accounts, as version 1.2.0 does, or admits a key that they could read"""
+"""The proxy serves HAProxy's CLI to local accounts, or admits a key that they could read"""
+RPC_PORT_EXPOSES_ADMIN = _declare("rpc-port-exposes-admin", DEGRADED)
+"""The RPC port is open, and an execution client [serves the `admin` API](../migrate/clients.md#the-admin-api)"""
+RPC_PORT_CLOSED = _declare("rpc-port-closed", DEGRADED)
+"""A member's proxy has not opened the [RPC port](../migrate/clients.md#the-rpc-port) that the inventory asks for"""
 CLIENTS_UNANSWERED = _declare("clients-unanswered", DEGRADED)
 """A member's application, or the leader's through a proxy, [gives no answer](../design/clients.md#service-probe)"""
 PORT_CLOSED = _declare(
@@ -151,12 +192,15 @@ PORT_CLOSED = _declare(
 """A member cannot connect to a [port that it needs](../start/requirements.md#ports) of another one. For the proxy's
 ports, see `client-proxy`"""
 NOT_INSTALLED = _declare("not-installed", DEGRADED, playbook="repair")
-"""The client proxy, self-repair or the watch port is wanted but absent, and `repair` could install it"""
-CLIENTS_NOT_ROUTED = _declare("clients-not-routed", NOTICE)
-"""A migration has ended without a proxy or peering, or the wanted proxy has no port that it may intercept"""
+"""The client proxy, self-repair or the watch port is wanted but absent"""
+MIGRATION_UNFINISHED = _declare("migration-unfinished", DEGRADED, playbook="repair")
+"""A migration has ended after its cutover, without the stage `finalize`"""
+CLIENTS_NOT_ROUTED = _declare("clients-not-routed", DEGRADED, NOTICE)
+"""There is neither peering nor a port that the proxy may intercept. With `evnode_client_proxy: false`, only a notice at
+the end of a migration"""
 NO_CLIENT_ADDRESS = _declare("no-client-address", NOTICE)
 """Only in a plan and a migration: the execution clients listen on loopback, so
-[clients cannot connect to a member](../migrate/clients.md#tls-in-front-of-every-member)"""
+[clients cannot connect to a member](../migrate/clients.md#the-rpc-port)"""
 FULL_NODE_ONE_PEER = _declare("full-node-one-peer", NOTICE)
 FULL_NODE_PEERS_UNREAD = _declare("full-node-peers-unread", NOTICE)
 """A [full node outside the cluster](../migrate/full-nodes.md) has only one member as its peer, or that could not be
@@ -182,6 +226,9 @@ DA_CATCHING_UP = _declare("da-catching-up", NOTICE)
 [long halt](../operate/halt.md)"""
 INVENTORY_OUTDATED = _declare("inventory-outdated", NOTICE)
 """A rollback has [chosen another sequencer host](../migrate/rollback.md#roll-back-to-another-member)"""
+HOSTS_RENAMED = _declare("hosts-renamed", NOTICE, playbook="repair")
+"""Hosts have [new inventory names](../operate/members.md#host-names-and-addresses), which their services do not use
+yet"""
 UNKNOWN_SETTING = _declare("unknown-setting", NOTICE, remedy="Correct its name, or remove it.")
 """An `evnode_*` variable is not a setting"""
 DA_START_HEIGHT_SET = _declare("da-start-height-set", NOTICE)
@@ -195,17 +242,21 @@ CONFIG_UNREAD = _declare("config-unread", NOTICE)
 """Only in `status`: the inventory has [changes](../operate/configuration.md) that no member has yet, a member was
 edited manually, an override is invalid, or a member could not be compared"""
 BACKUP_JOBS = _declare("backup-jobs", NOTICE)
-"""Only in a migration and a rollback: [backup jobs need new paths](../operate/backup.md#existing-backup-jobs)"""
+"""[Backup jobs need a change](../operate/backup.md#existing-backup-jobs): after a rollback, or if `data` is a link"""
+CHAIN_RULES_DIFFER = _declare("chain-rules-differ", DEGRADED)
+CHAIN_RULES_UNKNOWN = _declare("chain-rules-unknown", DEGRADED, playbook="status")
+"""An execution client has loaded [other chain rules](../operate/upgrade.md#hard-fork) than the rest, or that could not
+be checked"""
 BINARY_DIFFERS = _declare("binary-differs", NOTICE)
 EXECUTION_VERSION_DIFFERS = _declare("execution-version-differs", NOTICE)
-"""The members have different node binaries, or their execution clients report different versions"""
+"""The members have different node binaries, or their execution clients run different binaries"""
 RUN_ACTIVE = _declare("run-active", NOTICE)
 STALE_RUN_LOCK = _declare("stale-run-lock", NOTICE, remedy="If it was interrupted, run its playbook again.")
 UNFINISHED_CHANGE = _declare("unfinished-change", NOTICE)
 """Another run holds the [run lock](../troubleshoot/failed-run.md#run-lock), or has left it, a rotation or an upgrade
 behind"""
 RESTART_PENDING = _declare("restart-pending", NOTICE, playbook="restart")
-"""A node or an execution client still runs with its previous binary or settings. Run
+"""A node or an execution client still runs with its previous binary, settings or chain file. Run
 [`restart`](../operate/upgrade.md)"""
 NO_UNIT = _declare("no-unit", NOTICE)
 OLD_MEMBER = _declare("old-member", NOTICE)

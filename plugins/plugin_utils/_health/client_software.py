@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""Report execution clients that need a restart, or whose versions differ."""
+"""Report execution clients that need a restart, or whose versions or binaries differ."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ from . import catalog
 _RELEASE = re.compile(r"([^/]+)/(?:.*?/)??(v\d[^/]*)")
 
 
-def client_software_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
+def client_software_reasons(_run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     clients = {name: status["client_software"] for name, status in statuses.items() if status.get("client_software")}
-    is_named = bool(run.settings.get("evnode_execution_service"))
     for name, client in clients.items():
         if client["restart_reason"]:
-            # A run restarts only a client that the operator has named.
-            settings = {} if is_named else {"evnode_execution_service": str(client["unit"])}
             message = f"{name} needs a restart: {client['restart_reason']}."
-            remedy = f"Run {typed_command('restart', **settings)}"
+            remedy = f"Run {typed_command('restart')}"
             yield catalog.RESTART_PENDING(name, message, remedy, command="restart")
     releases = {name: _name_release(client["version"]) for name, client in clients.items() if client["version"]}
+    if len(set(releases.values())) < 2:  # ev-reth reports only the version of reth
+        checksums = {name: client.get("binary_sha256") for name, client in clients.items()}
+        releases = {name: f"SHA-256 {checksum[:12]}" for name, checksum in checksums.items() if checksum}
     if len(set(releases.values())) > 1:
         listed = ", ".join(f"{name} has {release}" for name, release in releases.items())
         message = f"The execution clients have different versions ({listed}), and any member can lead."

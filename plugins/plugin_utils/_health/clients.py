@@ -17,6 +17,7 @@ from ...module_utils._types.status import Status
 from .._clients.hosts import MANUAL
 from .._clients.path import FOLLOW_THE_LEADER
 from .._clients.proxy import format_port_setting, plan_proxy
+from .._clients.rpc_port import find_wanted
 from .._findings.finding import ALL, DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.addresses import host_and_port
@@ -48,31 +49,53 @@ def client_reasons(run: Run, statuses: Mapping[str, Status], producer: str | Non
     running = list_running(statuses)
     members = [name for name in running if statuses[name]["mode"] == Mode.RAFT and "clients" in statuses[name]]
     proxies, peers = proxies_of(statuses), peers_of(statuses)
+    if producer and statuses[producer]["mode"] == Mode.ABSENT:
+        proxies = {}  # an adoption is undone, so clients reach the container, and only the uninstall is left
     for name, status in statuses.items():
         if why := status["reasons"].get("clients") or status["reasons"].get("reach"):
             message = f"Its client proxy and its connections to other members could not be checked: {why}."
             yield catalog.CLIENT_PATH_UNKNOWN(name, message)
     yield from _check_proxies(run, proxies, members, running, producer)
+    yield from _check_rpc_port(run, proxies, members)
     # A new host refuses connections until it has its proxy.
     routed = [name for name in running if name in proxies or statuses[name]["mode"] != Mode.FOLLOWER]
     yield from _check_routes(proxies, routed, producer)
-    unpeered = list(_check_peers(run, {name: peers[name] for name in members if name in peers}))
-    yield from unpeered
-    chain, is_peered = run.find_chain(), not unpeered and all(name in peers for name in members)
-    is_due = (chain and chain["state"] == "single") or run.settings.get("evnode_client_proxy")
-    is_unrouted = run.settings.get("evnode_client_proxy") and not all(name in peers for name in members)
-    unnamed = list(_check_loopback_ports(run, statuses, members)) if is_unrouted else []
-    yield from unnamed
-    if members and is_due and not proxies and not is_peered and not unnamed and not lacks_proxy(run, statuses):
-        remedy = f"Use the client proxy (evnode_client_proxy) or a load balancer. See {MANUAL}"
-        command = None
-        if run.settings.get("evnode_client_proxy"):
-            command = "repair"
-            remedy = (
-                f"No port was found that the client proxy may intercept, so use a load balancer ({MANUAL}). "
-                f"For the reason, run {typed_command(command)}"
+    yield from _check_peers(run, {name: peers[name] for name in members if name in peers})
+    if not all(name in peers for name in members):
+        yield from _check_unpeered_route(run, statuses, members)
+
+
+def _check_rpc_port(run: Run, proxies: Mapping[str, ProxyStatus], members: t.Sequence[str]) -> Iterator[Finding]:
+    for name, proxy in proxies.items():
+        if ports := proxy.get("admin_ports"):
+            message = (
+                f"Its execution client serves the admin API on TCP port {', '.join(map(str, ports))}, so everyone who "
+                f"reaches the RPC port {proxy.get('rpc_port')} can change its peers."
             )
-        yield catalog.CLIENTS_NOT_ROUTED(ALL, FOLLOW_THE_LEADER, remedy, command=command)
+            yield catalog.RPC_PORT_EXPOSES_ADMIN(name, message, f"Run {typed_command()}", command="migrate")
+    port = run.settings.get("evnode_rpc_port")
+    if port and (closed := [name for name in members if name not in proxies or proxies[name].get("rpc_port") != port]):
+        message = f"The RPC port {port} is not open on {', '.join(closed)}."
+        yield catalog.RPC_PORT_CLOSED(ALL, message, f"Run {typed_command()}", command="migrate")
+
+
+def _check_unpeered_route(run: Run, statuses: Mapping[str, Status], members: t.Sequence[str]) -> Iterator[Finding]:
+    """Without peered execution clients, only the proxy or a load balancer takes a transaction to the leader."""
+    chain, wants_proxy = run.find_chain(), run.settings.wanted("evnode_client_proxy")
+    unnamed = list(_check_loopback_ports(run, statuses, members)) if wants_proxy else []
+    yield from unnamed
+    if proxies_of(statuses) or unnamed or lacks_proxy(run, statuses):
+        return
+    if wants_proxy:
+        remedy = (
+            "No port was found that the client proxy may intercept. If your load balancer sends clients to the leader "
+            f"({MANUAL}#external-load-balancer), add 'evnode_client_proxy: false' to the inventory. "
+            f"For the reason, run {typed_command('preflight')}"
+        )
+        yield catalog.CLIENTS_NOT_ROUTED(ALL, FOLLOW_THE_LEADER, remedy, command="preflight")
+    elif chain and chain["state"] == "single":
+        remedy = f"Send them there with a load balancer. See {MANUAL}#external-load-balancer"
+        yield catalog.CLIENTS_NOT_ROUTED(ALL, FOLLOW_THE_LEADER, remedy, severity=NOTICE)
 
 
 def shows_migration(run: Run) -> bool:
@@ -87,6 +110,8 @@ def address_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | N
     profile, status = run.find_sequencer_profile(), statuses.get(run.sequencer)
     if not shows_migration(run) or not profile or not profile["execution"] or not status or not status.get("clients"):
         return
+    if find_wanted(run):
+        return
     ports, proxy = status["clients"]["loopback_ports"], plan_proxy(run)
     url = host_and_port(profile["execution"]["eth_url"] or "")
     if not url or url[1] not in ports or proxy.findings:
@@ -95,17 +120,14 @@ def address_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | N
         "No member serves clients on other hosts, because the execution client listens on loopback only "
         f"(TCP port {', '.join(map(str, ports))})."
     )
-    steps = [f"install nginx on every member ({MANUAL}#tls-in-front-of-every-member)"]
-    if not proxy.spec:
-        settings = f"'{format_port_setting(ports)}'"
-        if not run.settings.get("evnode_client_proxy"):
-            settings += " and 'evnode_client_proxy: true'"
-        steps.append(f"add {settings} to the inventory")
-    remedy = f"Serve them from full nodes on two hosts (docs/migrate/full-nodes.md). Or {', and '.join(steps)}."
+    settings = "a host to the group evnode_load_balancers, or 'evnode_rpc_port: 8080'"
+    if not run.settings.wanted("evnode_client_proxy"):
+        settings += ", and 'evnode_client_proxy: true'"
+    remedy = f"Serve them from full nodes on two hosts (docs/migrate/full-nodes.md). Or add {settings} ({MANUAL})."
     command = None
-    if not proxy.spec and status["mode"] == Mode.RAFT:
-        command = "clients"
-        remedy += f" Then run {typed_command(command)}"
+    if status["mode"] == Mode.RAFT:
+        command = "migrate"
+        remedy += f" Then run {typed_command()}"
     yield catalog.NO_CLIENT_ADDRESS(ALL, message, remedy, command=command)
 
 
@@ -117,6 +139,8 @@ def _check_proxies(
     producer: str | None,
 ) -> Iterator[Finding]:
     for name, proxy in proxies.items():
+        if proxy["is_outdated"]:
+            continue
         if proxy["error"]:
             message = f"Its client proxy is not working: {proxy['error']}."
             if name == producer:
@@ -133,20 +157,19 @@ def _check_proxies(
             yield catalog.CLIENT_PROXY(name, message)
     if outdated := [name for name, proxy in proxies.items() if proxy["is_outdated"]]:
         message = (
-            f"The client proxy of {', '.join(outdated)} is from version 1.1.0. Programs and containers on a member, "
+            f"The client proxy of {', '.join(outdated)} is outdated. Programs and containers on a member, "
             "such as nginx, bypass it."
         )
         yield catalog.CLIENT_PROXY_OUTDATED(ALL, message)
     if exposed := [name for name, proxy in proxies.items() if proxy["has_open_cli"]]:
         message = (
-            f"The client proxy of {', '.join(exposed)} is from version 1.2.0. Every local account can change its "
+            f"The client proxy of {', '.join(exposed)} is outdated. Every local account can change its "
             "access lists, and read its key for loopback ports if it has one."
         )
         yield catalog.CLIENT_PROXY_EXPOSED(ALL, message)
     elif admitting := [name for name, proxy in proxies.items() if proxy["admits_old_key"]]:
         message = (
-            f"The client proxy of {', '.join(admitting)} still admits keys of version 1.2.0, which every local "
-            "account could read."
+            f"The client proxy of {', '.join(admitting)} still admits old keys, which every local account could read."
         )
         yield catalog.CLIENT_PROXY_EXPOSED(ALL, message)
     for name in members if proxies else ():
@@ -204,12 +227,14 @@ def _check_loopback_ports(run: Run, statuses: Mapping[str, Status], members: t.S
         f"TCP port {', '.join(map(str, sorted(unrouted)))} listens on loopback only, and the client proxy does not "
         "intercept it. Transactions that a front end such as nginx sends there on a follower are in no block."
     )
-    remedy = f"Run {typed_command('repair')}"
+    # A repair installs no proxy that the inventory does not name.
+    command = "repair" if intercepted else "migrate"
+    remedy = f"Run {typed_command('repair') if intercepted else typed_command()}"
     if not unrouted <= chosen:
         setting = format_port_setting(intercepted | unrouted)
         remedy = f"Add '{setting}' to the inventory, without a port that takes no transactions. {remedy}"
     severity = NOTICE if chosen and not chosen & unrouted else DEGRADED
-    yield catalog.CLIENT_PORT_NOT_ROUTED(ALL, message, remedy, severity=severity, command="repair")
+    yield catalog.CLIENT_PORT_NOT_ROUTED(ALL, message, remedy, severity=severity, command=command)
 
 
 def _list_loopback_ports(status: Status) -> set[int]:
@@ -261,7 +286,10 @@ def describe_client_path(statuses: Mapping[str, Status]) -> list[str]:
     working = {name: proxy for name, proxy in proxies_of(statuses).items() if proxy["leaders"] and not proxy["error"]}
     ports = ", ".join(map(str, sorted({port for proxy in working.values() for port in proxy["ports"]})))
     enodes = {name: enode for peers in peers_of(statuses).values() for name, enode in peers["enodes"].items()}
+    rpc_ports = {name: port for name, proxy in working.items() if (port := proxy.get("rpc_port"))}
+    numbers = ", ".join(map(str, sorted(set(rpc_ports.values()))))
     return [
         *([f"Client proxy: TCP port {ports} on {', '.join(working)}"] if working else []),
+        *([f"RPC port: {numbers} on {', '.join(rpc_ports)}"] if rpc_ports else []),
         *([f"Peers for the execution clients of other full nodes: {','.join(enodes.values())}"] if enodes else []),
     ]

@@ -12,9 +12,9 @@ from ...module_utils._system.host_port import host_of
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.status import Status
 from .._config.changes import config_states, override_errors
-from .._config.compare import ConfigState
 from .._config.sources import read_errors
 from .._findings.finding import ALL, Finding
+from .._run.decision_results import ConfigState
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
 from . import catalog

@@ -21,7 +21,8 @@ from .._config.pruning import prunes_blocks
 from .._config.timings import block_time_in
 from .._findings.finding import ALL, DEGRADED, NOTICE, OK, WARN, Finding, as_sentence, declare_rule
 from .._findings.typed_command import typed_command
-from .._run.registered import Result
+from .._run.module_results import DaInfo
+from .._run.registered import Result, Variable
 from .._run.results import reason_of
 from .._run.run import Run
 from .._run.running_nodes import settings_of
@@ -172,11 +173,11 @@ def repair_start_heights(statuses: Mapping[str, Status]) -> dict[str, int]:
 
     The one that its host has recorded also passes a repeated header, and is not below the DA node's oldest height.
     """
-    readings = {name: status["da"] for name, status in statuses.items() if status["da"]}
-    first = min(filter(None, (da["first_da_height"] for da in readings.values())), default=0)
+    da_statuses = {name: status["da"] for name, status in statuses.items() if status["da"]}
+    first = min(filter(None, (da["first_da_height"] for da in da_statuses.values())), default=0)
     return {
         name: da.get("start_height") or max((da["included_da_height"] or 0) - MARGIN, first, 1)
-        for name, da in readings.items()
+        for name, da in da_statuses.items()
     }
 
 
@@ -237,7 +238,7 @@ def _overrides(run: Run, name: str) -> dict[str, object]:
         return {}
 
 
-def da_readings(run: Run, variable: Result) -> dict[str, DaReading]:
+def da_results(run: Run, variable: Variable[DaInfo]) -> dict[str, DaReading]:
     """Return the result of da_info on each member on which it has run."""
     return {
         name: {"msg": error} if (error := reason_of(result)) else result

@@ -16,7 +16,7 @@ from .._findings.finding import WARN, Finding, as_sentence, declare_rule, merge_
 from .._findings.typed_command import typed_command
 from .._run.registered import Result
 from .._run.run import Run
-from .da import da_readings
+from .da import da_results
 from .da_access import MANUAL
 
 _RAISE_LIMIT = "raise the limit of the proxy in front of the DA node (nginx: client_max_body_size 16m;)"
@@ -34,23 +34,23 @@ DA_REQUEST_SIZE = declare_rule(
 )
 
 
-def check_request_size(name: str, reading: DaReading, *, is_migrated: bool) -> Finding | None:
-    if not is_size_limited(reading):
+def check_request_size(name: str, da_result: DaReading, *, is_migrated: bool) -> Finding | None:
+    if not is_size_limited(da_result):
         return None
-    if reading.get("polling") == "on":
+    if da_result.get("polling") == "on":
         cost = "DA polling is on, so the leader stops publishing as soon as its backlog exceeds the limit"
         remedy = f"{_RAISE_LIMIT}. No restart is needed"
     else:
         cost, restart = _STAYS_OFF, typed_command("restart")
         when = ", and run" if is_migrated else " before the migration. If you raise it later, run"
         remedy = f"{_RAISE_LIMIT}{when} {restart} to turn polling on"
-    message = f"The DA node at {reading['access']['node']} refuses {_REQUEST} (HTTP 413). {cost}"
+    message = f"The DA node at {da_result['access']['node']} refuses {_REQUEST} (HTTP 413). {cost}"
     return DA_REQUEST_SIZE(name, "HTTP 200", "HTTP 413", f"{remedy}. {_SEE}", message=message)
 
 
-def _check_inconclusive_test(name: str, reading: DaReading) -> Finding | None:
-    status = large_request_status(reading)
-    if reading.get("polling") != "wanted" or status == HTTPStatus.OK:
+def _check_inconclusive_test(name: str, da_result: DaReading) -> Finding | None:
+    status = large_request_status(da_result)
+    if da_result.get("polling") != "wanted" or status == HTTPStatus.OK:
         return None
     found = f"HTTP {status}" if status else "no response"
     message = f"It is unknown whether the DA node accepts {_REQUEST} ({found}). {_STAYS_OFF}"
@@ -65,10 +65,10 @@ class SizeWarnings(t.TypedDict):
 def report_request_size(run: Run) -> SizeWarnings:
     """Return the warnings of a run without preflight, as ``lines``."""
     findings = []
-    for name, reading in da_readings(run, Result.VERIFICATION_DA_ACCESS).items():
-        finding = check_request_size(name, reading, is_migrated=run.chain["state"] != "single")
+    for name, da_result in da_results(run, Result.VERIFICATION_DA_ACCESS).items():
+        finding = check_request_size(name, da_result, is_migrated=run.chain["state"] != "single")
         if not finding and "restart" in run.tags.selected:
-            finding = _check_inconclusive_test(name, reading)
+            finding = _check_inconclusive_test(name, da_result)
         if finding:
             findings.append(finding)
     lines = [

@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Iterator, Mapping
 
-from ...module_utils._adopt.record import RETURNED
+from ...module_utils._adopt.record import ADOPTED, RETURNED
 from ...module_utils._system.errors import printable
 from ...module_utils._types.clients import P2pPeers
 from ...module_utils._types.mode import Mode
@@ -25,6 +25,12 @@ MANUAL = "docs/migrate/full-nodes.md"
 _MAX_NAMES = 10
 
 Layer = t.Literal["node", "execution"]
+
+
+def list_compose_hosts(run: Run) -> list[str]:
+    """Return the members on which a run keeps the peers of full nodes up to date."""
+    adopted = [name for name, result in run.results.discovered.items() if (result or {}).get("adoption") == ADOPTED]
+    return [name for name in adopted if run.settings.get("evnode_edit_compose", name)]
 
 
 def full_node_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
@@ -79,7 +85,16 @@ def _find_lone_peers(
             elif peer["name"] not in owners:
                 connected.setdefault(printable(peer["name"]), set()).add(name)
     reached_members = {peer: names & {*members} for peer, names in connected.items()}
-    return {peer: min(names) for peer, names in reached_members.items() if len(names) == 1}
+    planned = _list_planned(run)
+    return {peer: min(names) for peer, names in reached_members.items() if len(names) == 1 and peer not in planned}
+
+
+def _list_planned(run: Run) -> set[str]:
+    """Return the containers to which the migration in this plan will give all members, or this run just has."""
+    results = run.results.parts(Result.FULL_NODES_PEERED, lambda each: each["containers"])
+    if run.find_chain() and run.chain["state"] == "single" and not run.values.get("cutover"):
+        results = run.results.parts(Result.FULL_NODES_INSPECTED, lambda each: each["containers"])
+    return {f"container {printable(each)} on {name}" for name, containers in results.items() for each in containers}
 
 
 def _format_peers(run: Run, statuses: Mapping[str, Status], lone: Mapping[Layer, Mapping[str, str]]) -> str:

@@ -11,7 +11,6 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime, timezone
 
 from ...module_utils._member.disks import is_low
-from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Status
@@ -21,29 +20,38 @@ from .._findings.typed_command import typed_command
 from .._run.chain import StatusRow
 from .._run.cluster_end import find_cluster_end
 from .._run.connection_errors import is_disk_full
+from .._run.former_names import rename_in_status
 from .._run.members import hosts_from
-from .._run.reference import describe_inventory_edit, find_recorded_sequencer
 from .._run.registered import Result
 from .._run.results import UnreadableHost, failure_of
-from .._run.run import Run, cluster_suffix
+from .._run.run import Run
 from .._run.running_nodes import block_age_s, height_of, profiles_of, settings_of
+from .._run.sequencer_host import describe_inventory_edit, find_recorded_sequencer
 from . import catalog
 from . import table as status_table
+from .chain_rules import chain_rules_reasons
 from .client_software import client_software_reasons
 from .clients import address_reasons, client_reasons
+from .clocks import clock_reasons
 from .config import config_reasons
 from .da import health_reasons
+from .forks import history_reasons, withhold_rebuilds
 from .full_nodes import full_node_reasons, missing_peer_reasons
 from .halt import find_halt
-from .installed import installed_reasons
+from .installed import installed_reasons, unfinished_migration_reasons
+from .inventory import explain_inventory
+from .links import link_reasons, list_dropping_paths
 from .member import member_problem, other_hosts
 from .memory import memory_reasons
+from .next_start import start_reasons
 from .pending_limit import explain_pause
 from .production import SKIPPED, Hosts, Production, find_other_units, production
 from .protections import protection_reasons
-from .reach import answer_reasons, build_successor_rule, port_reasons
+from .reach import answer_reasons, port_reasons
 from .remedies import adapt_remedy, read_situation
 from .run_lock import lock_reasons, unfinished_reasons
+from .slow_disk import slow_disk_reasons
+from .tolerance import count_tolerated_failures
 
 Source = Callable[[Run, Mapping[str, Status], str | None], Iterable[Finding]]
 
@@ -66,30 +74,18 @@ class Health(t.TypedDict):
     members: t.Sequence[StatusRow]
 
 
-def orphaned_blocks(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
-    for name, status in statuses.items():
-        if status["history"] and (forks := status["history"]["forks"]):
-            message = f"{name} has an orphaned block at height {', '.join(str(fork['height']) for fork in forks)}."
-            remedy = f"For details, run {typed_command('verify')}"
-            yield catalog.SECOND_HISTORY(name, message, remedy, command="verify")
-
-
 def backup_jobs(run: Run, statuses: Mapping[str, Status], producer: str | None) -> Iterator[Finding]:
-    """Remind the operator of the changed paths, in the run that has migrated the chain or rolled it back."""
+    """Remind the operator of the backup jobs, in the run that has rolled the chain back."""
     chain, is_cluster = run.find_chain(), any(status["mode"] == Mode.RAFT for status in statuses.values())
     if chain and chain["state"] == "cluster" and producer and not is_cluster:
         message = "The backup playbook needs a cluster, and a rollback can change the path of the block store."
         remedy = f"Update the backup jobs of {producer}. See docs/migrate/rollback.md#after-the-rollback."
         yield catalog.BACKUP_JOBS(ALL, message, remedy)
-    elif chain and chain["state"] == "single" and is_cluster:
-        path = run.sequencer_profile["db_path"]
-        message = f"{path} is now a symlink, so a backup of it contains no blocks."
-        yield catalog.BACKUP_JOBS(ALL, message, f"Add {path}.store to your backup jobs.")
 
 
 def outdated_inventory(run: Run, hosts: Hosts) -> Iterator[Finding]:
     """The run that has rolled back has the edit in its summary."""
-    recorded = None if run.result(Result.ROLLBACK_OUTCOME) else hosts.recorded_sequencer
+    recorded = None if run.find_result(Result.ROLLBACK_OUTCOME) else hosts.recorded_sequencer
     if recorded:
         message = f"A rollback has made {recorded} the single sequencer, but the inventory names another host."
         edit = describe_inventory_edit(run.inventory_sequencer, recorded)
@@ -133,13 +129,18 @@ def differing_binaries(_run: Run, statuses: Mapping[str, Status], _producer: str
 
 
 SOURCES: tuple[Source, ...] = (
-    orphaned_blocks,
+    history_reasons,
     unknown_settings,
+    link_reasons,
+    slow_disk_reasons,
+    start_reasons,
+    clock_reasons,
     low_disks,
     memory_reasons,
     short_retention,
     differing_binaries,
     client_software_reasons,
+    chain_rules_reasons,
     lock_reasons,
     unfinished_reasons,
     protection_reasons,
@@ -152,6 +153,7 @@ SOURCES: tuple[Source, ...] = (
     answer_reasons,
     port_reasons,
     installed_reasons,
+    unfinished_migration_reasons,
 )
 """Further reasons. Each function gets the inventory, the hosts that were read, and the producer if it is known."""
 
@@ -161,8 +163,8 @@ def read_hosts(run: Run) -> Hosts:
     statuses: dict[str, Status] = {}
     unread = {}
     for name, result in run.results.by_member(Result.VERIFICATION_HEALTH).items():
-        if (result or {}).get("status"):
-            statuses[name] = result["status"]
+        if result and result.get("status"):
+            statuses[name] = rename_in_status(result["status"], run.roster.current_names)
         elif not result and not (run.results.discovered[name] or {}).get("unreachable"):
             unread[name] = SKIPPED
         else:
@@ -192,11 +194,9 @@ def health(run: Run, hosts: Hosts, *, was_down: bool = False) -> Health:
     findings = [adapt_remedy(run, situation, each) for each in _collect_findings(run, hosts, blocks, problems)]
     reasons = [finding.as_reason() for finding in findings]
     state = next((entry["severity"] for entry in reasons if entry["severity"] != NOTICE), HEALTHY)
-    tolerance = fault_tolerance(len(blocks.members), len(in_sync)) if blocks.is_running else 0
-    if tolerance and blocks.producer:
-        rule = build_successor_rule(hosts.statuses, blocks.producer, in_sync, quorum(len(blocks.members)))
-        if all(map(rule.find_quorum_problem, rule.followers)):
-            tolerance = 0
+    tolerance = 0
+    if blocks.is_running:
+        tolerance = count_tolerated_failures(hosts.statuses, len(blocks.members), in_sync, blocks.producer, findings)
     newest = hosts.statuses.get(blocks.producer or "") or max(hosts.statuses.values(), key=height_of, default=None)
     sentences = [f"Health: {state}.", _describe_production(blocks, newest, was_down=was_down)]
     if blocks.is_running and blocks.members:
@@ -267,12 +267,31 @@ def _collect_findings(
         *outdated_inventory(run, hosts),
         *(entry for source in SOURCES for entry in source(run, hosts.statuses, blocks.producer)),
     ]
-    findings = list(explain_pause(run, hosts.statuses, findings))
+    findings = withhold_rebuilds(list(explain_pause(run, hosts.statuses, findings)))
     findings = [each for each in findings if not _follows_from_member_problem(each, problems)]
     findings = _without_write_errors_of_full_disks(findings)
+    findings = _without_restarts_that_would_fail(findings)
+    findings = _with_remedies_of_causes(findings, hosts.statuses)
+    findings = explain_inventory(run, hosts, findings, problems)
     if find_other_units(hosts.statuses):
         findings = [each for each in findings if each.id in (catalog.WRONG_UNIT.id, catalog.UNKNOWN_SETTING.id)]
     return sorted(findings, key=lambda finding: list(_LABELS).index(finding.severity))
+
+
+def _without_restarts_that_would_fail(findings: Sequence[Finding]) -> list[Finding]:
+    unfit = {each.member for each in findings if each.id == catalog.CANNOT_RESTART.id}
+    return [each for each in findings if not (each.id == catalog.RESTART_PENDING.id and each.member in unfit)]
+
+
+def _with_remedies_of_causes(findings: Sequence[Finding], statuses: Mapping[str, Status]) -> list[Finding]:
+    """Replace the general advice for a member that lags, if its disk or its network path explains that."""
+    remedies = {each.member: each.remedy for each in findings if each.id == catalog.SLOW_DISK.id}
+    remedies |= {name: catalog.PATH_MTU.remedy for path in list_dropping_paths(statuses) for name in path}
+    symptoms = (catalog.RAFT_LOG_BEHIND.id, catalog.FOLLOWER_LAGS.id, catalog.RAFT_SILENT.id, catalog.MEMBER_SILENT.id)
+    return [
+        each._replace(remedy=remedies[each.member]) if each.id in symptoms and each.member in remedies else each
+        for each in findings
+    ]
 
 
 def _without_write_errors_of_full_disks(findings: Sequence[Finding]) -> list[Finding]:
@@ -348,19 +367,6 @@ def raft_members(run: Run, profiles: Mapping[str, Profile]) -> list[str]:
     if not configured:
         return []
     newest = max(configured.values(), key=lambda profile: profile["cluster"] or 1)
-    number = int(newest["cluster"] or 1)
-    names = {f"{node_id}{cluster_suffix(number)}": name for name, node_id in run.ids.items()}
-    names |= {f"{name}{cluster_suffix(number)}": name for name in run.lost}
-    # A member lists itself first, whatever evnode_node_id is by now.
-    names |= {
-        next(iter(profile["membership"])): name
-        for name, profile in configured.items()
-        if (profile["cluster"] or 1) == number
-    }
+    names = run.roster.name_members(int(newest["cluster"] or 1))
     members = [names.get(node_id, node_id) for node_id in newest["membership"]]
     return [name for name in run.names if name in members] + sorted(set(members) - set(run.names))
-
-
-def fault_tolerance(size: int, in_sync: int) -> int:
-    """Return how many more members of a cluster of this size can fail without a loss of the quorum."""
-    return max(0, in_sync - quorum(size))

@@ -14,20 +14,19 @@ import typing as t
 from collections.abc import Collection, Mapping
 
 from ...module_utils._member.disks import is_full
+from ...module_utils._member.start_check import MANUAL as STATE_LOST_MANUAL
 from ...module_utils._node.lag import MAX_LAG_BLOCKS, MAX_LAG_S, max_lag
 from ...module_utils._types.mode import Mode
 from ...module_utils._types.profile import Profile
-from ...module_utils._types.status import Status
+from ...module_utils._types.status import StartRefusal, Status
 from .._config.pruning import prunes_blocks
 from .._findings.finding import BLOCK, OK, Finding, declare_rule
 from .._findings.typed_command import typed_command
 from .._run.maintenance import resume_command
-from .._run.running_nodes import block_age_s, block_times, height_of, settings_of
+from .._run.running_nodes import height_of, settings_of
 from . import catalog
 from .catalog import CHECK_JOURNAL, HealthRule
 
-# A block that was produced this shortly before a member was read may not have reached it yet.
-_PROPAGATION_S = 1.0
 REPLACE_HINT = "If the host is lost for good, see docs/operate/members.md#replace-a-lost-host"
 ADDRESS_HINT = "If the host has a new address, correct the inventory."
 # By the texts in which ev-node, Go and the kernel report each cause.
@@ -90,6 +89,13 @@ NOT_JOINED = declare_rule(
     evidence="the mode link.",
     remedy=f"run {typed_command('repair')}",
 )
+STATE_LOST = declare_rule(
+    "state-lost",
+    BLOCK,
+    why="A member with less Raft state than it once had could help to elect a leader that signs heights again.",
+    evidence="the check that the node's unit makes before each start.",
+    remedy=f"see {STATE_LOST_MANUAL}",
+)
 CRASH_LOOP = declare_rule(
     "crash-loop",
     BLOCK,
@@ -137,11 +143,9 @@ def tip_before(status: Status, statuses: Mapping[str, Status], block_time_s: flo
     # Its host has asked the other Raft ports first. A member that reaches none of them is cut off.
     if status["reference_index"] is not None:
         raft_index = status["reference_index"]
-    age_s = block_age_s(status)
-    # A member with a recent block may merely have been read first.
-    if age_s is not None and age_s <= tolerated * block_time_s + _PROPAGATION_S:
-        read_ns = (status["read_at"] - _PROPAGATION_S) * 1e9
-        height = max((int(block) for block, time_ns in block_times(statuses).items() if time_ns <= read_ns), default=0)
+    if status["reference_index"]:
+        # A member that was read later has gained at most one block with each further Raft entry.
+        height = max(height_of(each) - max((each["raft_index"] or 0) - raft_index, 0) for each in statuses.values())
     return Tip(raft_index, height, tolerated)
 
 
@@ -217,6 +221,8 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
             f"Free space or enlarge that disk. If the node does not start by itself then, run {typed_command('repair')}"
         )
         return _finding(catalog.DISK_FULL, name, "its disk is full", message, remedy, command="repair")
+    if refusal := status.get("start_refusal"):
+        return _lost_state(name, status, refusal)
     if cause := status["reasons"].get("start"):
         message = f"{name} cannot start: {cause.rstrip('.')}."
         remedy = f"Run {rebuild} (see docs/operate/members.md#rebuild-a-member)"
@@ -234,6 +240,19 @@ def _unit_problem(name: str, status: Status) -> Finding | None:
         remedy = f"{advice} To start it, run {typed_command('repair')}"
         return _finding(catalog.MEMBER_STOPPED, name, NOT_RESPONDING, message, remedy, command=command or "repair")
     return None
+
+
+def _lost_state(name: str, status: Status, refusal: StartRefusal) -> Finding:
+    subject = "is running, but cannot start again" if status["unit_active"] else "is kept stopped"
+    message = f"{name} {subject}, because it has {refusal['found']}. Its vote could fork the chain."
+    if refusal["needs_rebuild"]:
+        command, remedy = "rebuild", f"Otherwise run {rebuild_command(name, status)}"
+    else:
+        stop = "stop the node's unit, and " if status["unit_active"] else ""
+        command = "repair"
+        remedy = f"To start the node, with a new Raft log if its own is lost, {stop}run {typed_command('repair')}"
+    remedy = f"If that is on a volume, mount it. {remedy} (see {STATE_LOST_MANUAL})"
+    return _finding(catalog.STATE_LOST, name, "has lost its state", message, remedy, command=command)
 
 
 def maintenance_finding(name: str) -> Finding:

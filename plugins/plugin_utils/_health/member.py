@@ -14,6 +14,7 @@ from .._findings.finding import DEGRADED, NOTICE, Finding
 from .._findings.typed_command import typed_command
 from .._run.connection_errors import is_disk_full, is_sudo_error
 from .._run.members import hosts_from
+from .._run.mismatch import advise_on_missing
 from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, profiles_of
@@ -46,7 +47,7 @@ def member_problem(run: Run, hosts: Hosts, name: str) -> Finding | None:
         message = (
             f"{name} is a member of the Raft cluster, but is not in the inventory. It still counts towards the quorum."
         )
-        return catalog.NOT_IN_INVENTORY(name, message, f"Add it to the inventory again. {REPLACE_HINT}")
+        return catalog.NOT_IN_INVENTORY(name, message, f"{advise_on_missing(run.roster)} {REPLACE_HINT}")
     status = hosts.statuses[name]
     if status["mode"] != Mode.ABSENT and _is_in_older_cluster(hosts, name):
         return not_joined(name)

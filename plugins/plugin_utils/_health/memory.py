@@ -18,8 +18,8 @@ from . import catalog
 
 def memory_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:
     """Yield a notice for each member, with one command for all of them. Followers grow at the same rate."""
-    readings = {name: NodeMemory(**status["memory"]) for name, status in statuses.items() if status.get("memory")}
-    low = {name: memory for name, memory in readings.items() if memory.is_low()}
+    memories = {name: NodeMemory(**status["memory"]) for name, status in statuses.items() if status.get("memory")}
+    low = {name: memory for name, memory in memories.items() if memory.is_low()}
     if run.settings.get("evnode_self_repair"):
         cause = "Self-repair has not restarted the node yet"
     else:

@@ -24,7 +24,7 @@ from .._config.da_batching import submit_timeout_s
 from .._config.dependencies import followed_settings
 from .._config.pruning import prunes_blocks
 from .._config.snapshot import Snapshot
-from .._config.sources import cluster_readings
+from .._config.sources import cluster_configs
 from .._run.run import Run
 from .._run.running_nodes import profiles_of
 
@@ -44,12 +44,12 @@ def monitoring_files(run: Run, statuses: Mapping[str, Status]) -> dict[str, str]
     if run.tags.selected & {"rollback", "remove"} and _has_only_the_sequencer(run, statuses):
         return _drop_joiners(os.path.join(directory, _SCRAPE_FILE), run.addresses[run.sequencer])
     profiles = profiles_of(statuses)
-    readings = cluster_readings(run)
+    configs = cluster_configs(run)
     # A member that was not read may prune.
-    prunes = readings.keys() != set(run.names) or any(
-        not each["raft"] or prunes_blocks(Snapshot.from_texts(each["raft"]).settings()) for each in readings.values()
+    prunes = configs.keys() != set(run.names) or any(
+        not each["raft"] or prunes_blocks(Snapshot.from_texts(each["raft"]).settings()) for each in configs.values()
     )
-    for name, on_disk in readings.items():
+    for name, on_disk in configs.items():
         if not on_disk["raft"] or name not in profiles or not profiles[name]["chain_id"]:
             continue
         snapshot = Snapshot.from_texts(on_disk["raft"])
@@ -92,7 +92,7 @@ def render_scrape_job(chain_id: str, targets: Sequence[str]) -> str:
 def render_alerts(
     chain_id: str, block_time_s: float, longest_interval_s: float, submit_s: float, *, prunes: bool = True
 ) -> str:
-    no_block = (f"> {_NO_BLOCK_S}", f"> {math.ceil(max(_NO_BLOCK_S, 3 * longest_interval_s + 10))}")
+    no_block = (f"offset {_NO_BLOCK_S}s", f"offset {math.ceil(max(_NO_BLOCK_S, 3 * longest_interval_s + 10))}s")
     thresholds = {
         "EvnodeNoBlock": no_block,
         "EvnodeProxyNotServing": no_block,
@@ -110,7 +110,7 @@ def render_alerts(
 
 
 def _restrict_to_chain(expression: str, chain_id: str) -> str:
-    """Make a rule ignore other chains. Series without the label still count: a job of an earlier release sets none."""
+    """Make a rule ignore other chains. Series without the label still count: an operator's own job sets none."""
     target = "evnode_chain=~" + json.dumps(f"{re.escape(chain_id)}|", ensure_ascii=False)
 
     def restrict(selector: re.Match[str]) -> str:

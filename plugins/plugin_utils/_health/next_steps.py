@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._types.status import Status
+from .._clients.balancer_plan import describe_next_step
 from .._findings.finding import DOWN
 from .._findings.typed_command import typed_command
 from .._run.registered import Result
@@ -42,10 +43,11 @@ def list_next_steps(run: Run, state: Health, statuses: Mapping[str, Status], mon
         return []
     peers = "p2p.peers and the execution clients' peers" if peers_of(statuses) else "p2p.peers"
     no_address = _describe_notice(state["reasons"], catalog.NO_CLIENT_ADDRESS.id)
+    not_routed = _describe_notice(state["reasons"], catalog.CLIENTS_NOT_ROUTED.id)
     lone_peers = _describe_notice(state["reasons"], catalog.FULL_NODE_ONE_PEER.id)
     other_peers = f"On your other full nodes, add all members to {peers}. For the values, run {typed_command('status')}"
     steps = [
-        no_address or _describe_notice(state["reasons"], catalog.CLIENTS_NOT_ROUTED.id) or _SHARED_ADDRESS,
+        no_address or not_routed or describe_next_step(run) or _SHARED_ADDRESS,
         lone_peers,
         _describe_notice(state["reasons"], catalog.BACKUP_JOBS.id),
         f"Protect {', '.join(run.joiners)} as you protect {run.sequencer}, because they can now sign blocks.",
@@ -71,7 +73,7 @@ def _describe_notice(reasons: Sequence[Reason], notice: str) -> str | None:
 
 
 def _describe_unchecked_da(run: Run) -> str | None:
-    results = (run.result(Result.PREFLIGHT_RESULT) or {}).get("verdicts") or ()
+    results = run.part(Result.PREFLIGHT_RESULT, lambda each: each["verdicts"]) or ()
     if not any(result["id"] == DA_UNCHECKED.id for result in results):
         return None
     return (

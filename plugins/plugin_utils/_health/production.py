@@ -25,6 +25,7 @@ from .._run.running_nodes import (
     has_recent_block,
     is_aggregator,
     list_moved,
+    list_receiving_new_blocks,
     profiles_of,
 )
 from . import catalog, stranded_blocks
@@ -55,8 +56,8 @@ class Hosts(t.NamedTuple):
 
     @property
     def in_maintenance(self) -> list[str]:
-        readings = {name: status["maintenance"] for name, status in self.statuses.items() if "maintenance" in status}
-        return list_in_maintenance(self.raft_members, readings)
+        records = {name: status["maintenance"] for name, status in self.statuses.items() if "maintenance" in status}
+        return list_in_maintenance(self.raft_members, records)
 
 
 class Production(t.NamedTuple):
@@ -91,13 +92,13 @@ def production(hosts: Hosts, *, can_repair: bool) -> Production:
         if _is_producing(hosts, producer):
             return Production(True, producer, members, findings)
         if producer == without_unit and hosts.statuses[producer]["height"] is None:
-            message = "Its node runs outside the unit and cannot be queried, as in a container without an RPC port."
+            message = "Its node runs outside the unit, and does not respond at its RPC port."
             remedy = "Check in the node's log that it produces blocks."
             unknown = catalog.PRODUCTION_UNKNOWN(producer, message, remedy, severity=DEGRADED)
             return Production(False, None, members, [unknown, *findings])
         cause = _stranded(hosts, members) or _stalled(producer, hosts.statuses[producer])
         return Production(False, None, members, [cause, *findings])
-    if _may_have_unseen_producer(hosts) and any(_has_recent_block(hosts, name) for name in hosts.statuses):
+    if _may_have_unseen_producer(hosts) and _has_new_blocks(hosts):
         message = "New blocks arrive, but none of the hosts that were read produces them."
         return Production(True, None, members, [catalog.PRODUCER_UNKNOWN(ALL, message), *findings])
     cause = _stranded(hosts, members) or _why_stopped(hosts, can_repair=can_repair)
@@ -231,6 +232,12 @@ def _has_recent_block(hosts: Hosts, name: str) -> bool:
     return has_recent_block(status, max(intervals, default=1.0)) or bool(
         is_uncertain and status["ready"] and (block_age_s(status) or 0) >= -MAX_CLOCK_OFFSET_S
     )
+
+
+def _has_new_blocks(hosts: Hosts) -> bool:
+    """A host whose last block looks recent has not waited for the next one."""
+    is_growing = bool(list_receiving_new_blocks(hosts.statuses, hosts.earlier))
+    return is_growing or any(_has_recent_block(hosts, name) for name in hosts.statuses)
 
 
 def _is_producing(hosts: Hosts, name: str) -> bool:

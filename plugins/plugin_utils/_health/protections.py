@@ -23,6 +23,10 @@ _PROTECTIONS = {
         "Any account or container on this host can reach the Raft ports, which have no authentication.",
     ),
     catalog.STORE_LINK.id: ("store link", "An old configuration could open the block store and double-sign."),
+    catalog.BACKUP_JOBS.id: (
+        "block store at the original path",
+        "A backup job that saves only that path succeeds without any block.",
+    ),
     catalog.DEAD_CONNECTIONS.id: (
         "way to close connections to a dead leader",
         "A failover can take 8 s longer than usual, because the new leader waits for the dead one.",
@@ -34,6 +38,14 @@ _PROTECTIONS = {
     catalog.WATCH.id: (
         "running watch service",
         "A failover can take longer, and this member's orphaned blocks go unnoticed.",
+    ),
+    catalog.DRAIN.id: (
+        "active drain service",
+        "If this member is stopped or rebooted by hand while it leads, it loses accepted transactions.",
+    ),
+    catalog.RECORDS.id: (
+        "record of its node's settings",
+        "Its Raft peers and its access to the DA layer cannot be checked.",
     ),
     catalog.SERVICE_DUTIES.id: (
         "fully working services",

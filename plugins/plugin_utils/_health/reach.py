@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
-from ...module_utils._member.service_probe import SLOW_S
-from ...module_utils._member.successor_rule import ClosedPort, SuccessorRule
+from ...module_utils._election.successor_rule import ClosedPort, SuccessorRule
+from ...module_utils._proxy.service_probe import SLOW_S
 from ...module_utils._types.reach import CLIENT, EXECUTION, HANDOVER, P2P, RAFT, WATCH, FailedConnection, Reach
 from ...module_utils._types.status import Status
 from .._findings.finding import ALL, Finding
@@ -57,7 +57,7 @@ def _is_closed(failed: FailedConnection, source: Status, target: Status) -> bool
     if failed["purpose"] == HANDOVER:  # nothing listens there between two handovers
         return False
     # A member that is behind is read later than the others, so its node may have started since the refusal.
-    read_later_s = max(target["read_at"] - source["read_at"], 0)
+    read_later_s = max(target.get("received_at", 0) - source.get("received_at", 0), 0)
     return not target["crashes"] and (target["unit_since_s"] or 0) - read_later_s > _STARTING_S
 
 

@@ -15,7 +15,7 @@ from . import catalog
 from .in_sync import needs_copy
 from .production import SKIPPED, Hosts
 
-_NEED_EVERY_HOST = (catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id)
+_NEED_EVERY_HOST = (catalog.RAFT_FIREWALL.id, catalog.RAFT_ACCOUNTS.id, catalog.MIGRATION_UNFINISHED.id)
 """The findings that a repair leaves as they are while a host is down."""
 
 

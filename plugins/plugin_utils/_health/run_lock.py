@@ -10,10 +10,10 @@ import math
 import os
 from collections.abc import Iterator, Mapping
 
-from ...module_utils._system.unfinished import CHANGES
+from ...module_utils._records.unfinished import CHANGES
 from ...module_utils._types.status import LockHolder, Status
 from .._findings.finding import ALL, Finding
-from .._findings.typed_command import typed_command
+from .._findings.typed_command import is_job, typed_command
 from .._run.controller import gone, identity
 from .._run.run import Run
 from . import catalog
@@ -62,7 +62,8 @@ def lock_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None
             yield catalog.RUN_ACTIVE(ALL, f"{who} is active{renewed}.", remedy)
         elif repairs_itself:
             message = f"{who} has left the run lock behind. {_describe_suspension(holders)}"
-            yield catalog.STALE_RUN_LOCK(ALL, message)
+            remedy = f"If it was cancelled, relaunch it. If you do not need its change, run {typed_command('repair')}"
+            yield catalog.STALE_RUN_LOCK(ALL, message, remedy) if is_job() else catalog.STALE_RUN_LOCK(ALL, message)
 
 
 def unfinished_reasons(run: Run, statuses: Mapping[str, Status], _producer: str | None) -> Iterator[Finding]:

@@ -14,7 +14,9 @@ from pathlib import Path
 
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.mode import Mode
-from .._findings.finding import DEGRADED, DOWN
+from .._clients.balancer_plan import describe_failure
+from .._findings.finding import DEGRADED, DOWN, NOTICE
+from .._findings.typed_command import is_job
 from .._run.chain import Statistics, StatusRow
 from .._run.registered import Result
 from .._run.run import Run
@@ -39,10 +41,12 @@ class _ClosingRequired(t.TypedDict):
 class RunSummary(_ClosingRequired, total=False):
     """The health of the chain at the end of a run. ``lines`` are printed last, and ``failure`` is empty for success.
 
-    ``resumed``: whether this run has ended an outage. Only ``status`` has ``status_table`` and ``status_file``.
+    ``faulty``: the members that make the chain degraded or down. ``resumed``: whether this run has ended an outage.
+    Only ``status`` has ``status_table`` and ``status_file``.
     """
 
     health: Health
+    faulty: t.Sequence[str]
     resumed: bool
     producing: str
     members: t.Sequence[StatusRow]
@@ -56,6 +60,7 @@ class RunSummary(_ClosingRequired, total=False):
 
 def summarize_run(run: Run) -> RunSummary:
     """Return the ``health``, its ``lines``, the ``status_table``, and the ``failure`` with which the run has to end."""
+    run = run.with_own_names()
     hosts = read_hosts(run)
     is_status = "status" in run.tags.selected
     if run.variable("ansible_limit"):
@@ -78,11 +83,14 @@ def summarize_run(run: Run) -> RunSummary:
     summary = " ".join(filter(None, [state["summary"], _handover_note(run)]))
     peers = "" if _has_split_brain(state) else status_table.full_node_peers(hosts.statuses, run.addresses)
     missing = missing_protections(run, hosts.statuses)
-    files = {} if _is_read_only(run) else monitoring_files(run, hosts.statuses)
+    files = {} if _is_read_only(run) or run.mix_up else monitoring_files(run, hosts.statuses)
     steps = list_next_steps(run, state, hosts.statuses, list(files))
     reasons = [entry for entry in state["reasons"] if not steps or entry["id"] not in LISTED_NOTICES]
+    if "adopt" in run.tags.selected:  # the remedy of this notice is the playbook that has just run
+        reasons = [entry for entry in reasons if entry["id"] != catalog.NO_UNIT.id]
     result: RunSummary = {
         "health": state,
+        "faulty": sorted({entry["member"] for entry in reasons if entry["member"] and entry["severity"] != NOTICE}),
         "resumed": resumed and state["state"] != DOWN,
         "lines": [
             *format_reasons(reasons),
@@ -155,7 +163,7 @@ def _failure(run: Run, state: Health) -> str:
         return state["summary"]
     if state["state"] == DEGRADED and is_status and run.settings.get("evnode_fail_on_degraded"):
         return "The chain is degraded, and evnode_fail_on_degraded is set."
-    return ""
+    return describe_failure(run)
 
 
 def _began_in_outage(run: Run) -> bool:
@@ -221,7 +229,7 @@ def write_file(path: str, text: str, setting: str) -> None:
             finally:
                 temporary.unlink(missing_ok=True)
     except OSError as exc:
+        place = "that is mounted into the job (see awx/README.md#files-of-a-job)" if is_job() else "on the controller"
         raise HaError(
-            f"{target} could not be written: {exc.strerror}. Set {setting} to a path in a writable directory on the "
-            "controller."
+            f"{target} could not be written: {exc.strerror}. Set {setting} to a path in a writable directory {place}."
         ) from exc

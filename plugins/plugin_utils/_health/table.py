@@ -167,12 +167,20 @@ def full_node_peers(statuses: Mapping[str, Status], addresses: Mapping[str, str]
         address = addresses[name]
         kind = "dns" if not is_address(address) else "ip6" if ":" in address else "ip4"
         peers.append(f"/{kind}/{address}{transport[1]}/p2p/{peer_id}")
-    for profile in profiles_of(statuses).values() if any(status["raft"] for status in producers.values()) else ():
-        for host in map(host_of, profile["membership"].values()):
-            # Members are listed before any full node on the same host.
-            recorded = next((peer for peer in profile["p2p_peers"] if peer.split("/")[2:3] == [host]), None)
-            if recorded and not any(
-                peer.endswith(recorded.rpartition("/")[2]) or f"/{host}/" in peer for peer in peers
-            ):
+    if any(status["raft"] for status in producers.values()):
+        for recorded, host in _list_recorded_peers(statuses).items():
+            if not any(peer.endswith(recorded.rpartition("/")[2]) or f"/{host}/" in peer for peer in peers):
                 peers.append(recorded)
     return ",".join(peers)
+
+
+def _list_recorded_peers(statuses: Mapping[str, Status]) -> dict[str, str]:
+    """Return the P2P addresses that the members have of each other, each with its host."""
+    recorded = {}
+    for profile in profiles_of(statuses).values():
+        # Reversed, because members are listed before any full node on the same host.
+        by_host = {host: peer for peer in reversed(profile["p2p_peers"]) for host in peer.split("/")[2:3]}
+        for host in map(host_of, profile["membership"].values()):
+            if host in by_host:
+                recorded[by_host[host]] = host
+    return recorded

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import typing as t
+from collections import Counter
 from collections.abc import Mapping, Sequence
 
 from ...module_utils._node.quorum import quorum
@@ -14,11 +15,13 @@ from ...module_utils._types.status import LastBlock, Receipt, Status
 from .._findings.finding import CheckTable, Finding, format_table, is_blocked, sort_by_severity
 from .._run.chain import Statistics, StatusRow
 from .._run.maintenance import in_maintenance
-from .._run.registered import Result
+from .._run.module_results import NodeStatusInfo
+from .._run.registered import Result, Variable
 from .._run.results import only_readable
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, block_times
 from .da import check_da_health, node_settings, repairs_frozen_heights
+from .forks import advise_on_fork, read_histories
 from .in_sync import MEMBER_SILENT
 from .table import full_node_peers, member_rows
 from .verify import Chain, check_stalled_leader, describe_production, verify
@@ -37,7 +40,8 @@ class VerifyResult(CheckTable):
 
 def without_members_down(run: Run, results: Sequence[Finding]) -> list[Finding]:
     """Leave out that members do not respond if a rolling restart has worked without them, or in maintenance."""
-    down = {name for names in run.results.parts(Result.RESTART_SCOPE, "down").values() for name in names}
+    left_out = run.results.parts(Result.RESTART_SCOPE, lambda each: each["down"])
+    down = {name for names in left_out.values() for name in names}
     down |= {*in_maintenance(run), *(run.chain.get("down") or ())}
     return [result for result in results if result.id != MEMBER_SILENT.id or result.member not in down]
 
@@ -52,7 +56,9 @@ def last_block_of(receipts: Mapping[str, Receipt | None], sequencer: str) -> Las
     if sequencer_receipt.get("n") is not None:
         return {"n": sequencer_receipt["n"], "hash": sequencer_receipt.get("hash") or ""}
     committed = [receipt for receipt in receipts.values() if receipt and receipt.get("outcome") == "committed"]
-    run = sequencer_receipt.get("run") or max((str(receipt.get("run")) for receipt in committed), default="")
+    # Members that missed a handover are a minority. The IDs of runs are times, from the clocks of any controllers.
+    runs = Counter(str(receipt.get("run")) for receipt in sorted(committed, key=lambda each: -(each.get("n") or 0)))
+    run = sequencer_receipt.get("run") or max(runs, key=runs.__getitem__, default="")
     last_blocks = {(receipt.get("n"), receipt.get("hash")) for receipt in committed if receipt.get("run") == run}
     if len(last_blocks) != 1:
         return {}
@@ -77,6 +83,7 @@ def verify_cluster(run: Run) -> VerifyResult:
     results = run.results.status_results(Result.VERIFICATION_STATUS)
     statuses, earlier = only_readable(results), run.results.earlier_statuses(Result.VERIFICATION_STATUS)
     last_block = recorded_last_block(run, Result.VERIFICATION_STATUS)
+    histories = read_histories(run, statuses)
     chain = Chain(
         statuses=results,
         last_height=last_block.get("n"),
@@ -84,6 +91,8 @@ def verify_cluster(run: Run) -> VerifyResult:
         window=heights_to_compare(statuses, last_block),
         quorum=quorum(len(run.names)),
         block_time_s=block_time_of(run.find_sequencer_profile()),
+        histories=histories,
+        fork_remedy=advise_on_fork(run, histories.fork, statuses).text if histories.fork else "",
     )
     check_results = sort_by_severity([*verify(chain), *check_stalled_leader(chain, earlier, _longest_interval_s(run))])
     da_settings = node_settings(run, run.find_sequencer_profile())
@@ -117,6 +126,6 @@ def _longest_interval_s(run: Run) -> float:
     return float((profile["longest_interval_s"] if profile else None) or 1.0)
 
 
-def recorded_last_block(run: Run, status: Result) -> LastBlock:
+def recorded_last_block(run: Run, status: Variable[NodeStatusInfo]) -> LastBlock:
     """Return height and hash of the last block before the latest handover to a cluster, if a member recorded them."""
     return last_block_of(run.results.receipts(status), run.sequencer)

@@ -19,14 +19,13 @@ from .._config.unfit import NAMESPACE_DIFFERS
 from .._findings.finding import ALL, BLOCK, OK, RULES, WARN, Finding, Rule, declare_rule, sort_by_severity
 from .._findings.typed_command import typed_command
 from .._run.results import UnreadableHost, only_readable
-from .._run.running_nodes import block_age_s, height_of, responding
+from .._run.running_nodes import block_age_s, has_recent_block, height_of, responding
 from . import catalog
+from .forks import KEEP_DATA, Histories, describe_shared_break
 from .in_sync import FOLLOWER_LAGS, MEMBER_SILENT, client_problem, rebuild_command, tip_before, why_not_in_sync
 from .strays import check_second_nodes
 
 _NO_MAJORITY = "one value on a majority"
-_HASH_DIGITS = 16
-"""How many digits of a hash are enough to distinguish two blocks."""
 
 
 class Chain(t.NamedTuple):
@@ -34,7 +33,7 @@ class Chain(t.NamedTuple):
 
     ``statuses``: the result of ``node_status_info`` on each member. ``last_height`` and ``last_hash``: block N, the
     last one before the handover, None if there was no handover. ``window``: further heights to compare. ``quorum``: how
-    many members must respond.
+    many members must respond. ``fork_remedy``: the next step, if ``histories`` has a fork.
     """
 
     statuses: Mapping[str, Status | UnreadableHost]
@@ -43,6 +42,8 @@ class Chain(t.NamedTuple):
     window: Sequence[int]
     quorum: int
     block_time_s: float
+    histories: Histories = Histories()
+    fork_remedy: str = ""
 
 
 def verify(chain: Chain) -> list[Finding]:
@@ -58,6 +59,9 @@ def verify(chain: Chain) -> list[Finding]:
     if answering:
         for check in _CHECKS:
             results += check(chain, answering)
+    if fork := chain.histories.fork:
+        results.append(FORK(ALL, "one history", fork.message, chain.fork_remedy))
+        results = [each._replace(remedy=KEEP_DATA) if each.id in _REPLACE_DATA else each for each in results]
     return sort_by_severity(results)
 
 
@@ -100,9 +104,9 @@ def check_stalled_leader(chain: Chain, earlier: Mapping[str, Status], interval_s
         before = _earlier_height(earlier, member)
         if not status["leader"] or before is None or height_of(status) > int(before):
             continue
-        age_s = block_age_s(status)
-        if age_s is not None and age_s > 2 * interval_s:
-            newest_block = f"the latest block, {status['height']}, is {age_s:.0f} s old"
+        age_s, waited_s = block_age_s(status), status["read_at"] - earlier[member]["read_at"]
+        if age_s is not None and not has_recent_block(status, interval_s):
+            newest_block = f"the latest block, {status['height']}, is {max(age_s, waited_s):.0f} s old"
             results.append(NO_BLOCK(member, "new blocks of the leader", newest_block))
     return results
 
@@ -252,6 +256,14 @@ def _check_hashes(chain: Chain, answering: Mapping[str, Status]) -> list[Finding
     return results
 
 
+FORK = declare_rule(
+    "fork",
+    BLOCK,
+    why="Members have different histories, or a block that only some of them have may have been published.",
+    evidence="the members' blocks around any sign of a fork, and the headers on the DA layer. The result says which "
+    "history was submitted first, or why that is unknown.",
+    remedy="delete nothing, and follow docs/troubleshoot/fork.md#fork",
+)
 SECOND_HISTORY = declare_rule(
     "second-history",
     WARN,
@@ -259,7 +271,7 @@ SECOND_HISTORY = declare_rule(
     "at the same height. This member has the orphaned block. It keeps working, but serves full nodes a block that is "
     "not part of the chain.",
     evidence="on every member, the parent hash of each block, compared with the hash of the previous block. The "
-    "result shows the height, both hashes, and the members that have the canonical block.",
+    "other members must differ at this height only, and the DA layer must not have got the orphaned block first.",
     remedy=f"while another member is the leader, run {typed_command('rebuild', evnode_rebuild='NAME')} with this "
     "member's name. See docs/troubleshoot/fork.md#orphaned-block",
 )
@@ -280,45 +292,27 @@ ONE_HISTORY = declare_rule(
 )
 
 
-def _check_orphaned_blocks(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
+def _check_histories(chain: Chain, answering: Mapping[str, Status]) -> list[Finding]:
     """Check on every member that each block builds on the previous one.
 
-    If so, and if the latest blocks are equal, all members agree at every height. A mismatch is only a warning, because
-    the cluster works, and because a run that stopped here would not update the members' services.
+    If so, and if the latest blocks are equal, all members agree at every height. An orphaned block is only a warning,
+    because the cluster works, and because a run that stopped here would not update the members' services.
     """
-    results = []
-    histories = {member: status["history"] for member, status in answering.items() if status["history"]}
+    results, linked = [], "each block on top of the one before"
     for member, status in answering.items():
-        reason = status["reasons"].get("history")
-        if reason:
+        if reason := status["reasons"].get("history"):
             results.append(HISTORY_UNREAD(member, "blocks that can be compared", str(reason)))
-    forks: dict[tuple[int, str, str], list[str]] = {}
-    for member, history in histories.items():
-        for fork in history["forks"]:
-            forks.setdefault((int(fork["height"]), fork["block_hash"], fork["parent_hash"]), []).append(member)
-        if not history["forks"] and not answering[member]["reasons"].get("history"):
+        elif (history := status["history"]) and not history["forks"]:
             compared = f"it does, from block {history['lowest']} to {history['highest']}"
-            results.append(ONE_HISTORY(member, "each block on top of the one before", compared, severity=OK))
-    for (height, block_hash, parent_hash), members in sorted(forks.items()):
-        holders = [
-            member
-            for member, history in histories.items()
-            if history["lowest"] <= height < history["highest"]
-            and height not in [int(fork["height"]) for fork in history["forks"]]
-        ]
-        source = f" (held by {', '.join(holders)})" if holders else ""
-        first = max(histories[member]["lowest"] for member in members)
+            results.append(ONE_HISTORY(member, linked, compared, severity=OK))
+    for height, holders, intact in chain.histories.orphans:
+        command = rebuild_command(holders[0], only_readable(chain.statuses)[holders[0]])
+        remedy = f"run {command} while another member is the leader. See docs/troubleshoot/fork.md#orphaned-block"
+        found = f"Block {height} is orphaned. The chain continues from a different block {height}, held by "
+        results.append(SECOND_HISTORY(", ".join(holders), linked, found + ", ".join(intact), remedy))
+    for height in chain.histories.shared_breaks:
         results.append(
-            SECOND_HISTORY(
-                ", ".join(members),
-                f"block {height} with hash {parent_hash[:_HASH_DIGITS]}, on which the chain continues{source}",
-                f"another block {height}, {block_hash[:_HASH_DIGITS]} (compared from block {first} on)",
-                f"run {rebuild_command(members[0], answering[members[0]])} while another member is the leader. "
-                "See docs/troubleshoot/fork.md#orphaned-block",
-                message=f"Block {height} ({block_hash[:_HASH_DIGITS]}) is orphaned. The chain continues from a "
-                f"different block {height}, {parent_hash[:_HASH_DIGITS]}{source}. Blocks were compared from "
-                f"height {first}",
-            )
+            SECOND_HISTORY(ALL, linked, describe_shared_break(height), "see docs/troubleshoot/fork.md#limits")
         )
     return results
 
@@ -534,10 +528,12 @@ PROPOSER_DIFFERS = declare_rule(
 PROPOSER_EQUAL = declare_rule("proposer-equal", OK, why="All members expect the same signer.")
 
 
+_REPLACE_DATA = (MEMBER_SILENT.id, HEIGHT_WENT_BACK.id, EXECUTION_DIFFERS.id)
+"""The checks whose remedy can be to replace a member's data."""
 _CHECKS: tuple[Callable[[Chain, Mapping[str, Status]], list[Finding]], ...] = (
     _check_continuity,
     _check_hashes,
-    _check_orphaned_blocks,
+    _check_histories,
     _check_leader,
     _check_sync,
     _check_execution,

@@ -23,8 +23,9 @@ from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
 from .gates import find_leader, split_by_sync
-from .halt_survey import read_survey
+from .halt_state import read_halt_state
 from .outage import choose_members_to_start, read_reports
+from .stop_gate import find_obstacles, find_quorum_risk, require_safe_copy
 
 
 class BackupChoice(t.TypedDict):
@@ -55,8 +56,13 @@ def backup_member(run: Run) -> Verbatim[BackupChoice]:
     members = classify_members(run, run.names, lagging)
     _require_quorum(run, {name: members[name] for name in run.names if name not in in_sync})
     leader = find_leader(run)
-    member = _list_suitable(run, {name: _why_unsuitable(run, name, leader, members[name]) for name in members})[-1]
+    suitable = _list_suitable(run, {name: _why_unsuitable(run, name, leader, members[name]) for name in members})
+    safe = [
+        name for name in suitable if name not in find_obstacles(run, name) and not find_quorum_risk(run, name, in_sync)
+    ]
+    member = (safe or suitable)[-1]
     stop = plan_member_stop(run, member, in_sync)
+    require_safe_copy(run, member, in_sync, causes_downtime=stop.causes_downtime)
     return {"member": member, "stop": stop._asdict(), "drained": leader if stop.causes_downtime else None}
 
 
@@ -78,17 +84,17 @@ def check_backup_restart(run: Run) -> None:
 def backup_halted_member(run: Run) -> Verbatim[HaltedChoice]:
     """Return the stopped ``member`` with the highest stored ``block``."""
     _require_cluster(run)
-    survey = read_survey(run, Result.BACKUP_INSPECTED)
-    reasons = {name: _why_unsuitable_in_halt(run, name, condition) for name, condition in survey.members.items()}
-    known, estimated, last = survey.list_stored_heights(), survey.estimate_heights(), survey.find_last_block()
+    cluster = read_halt_state(run, Result.BACKUP_INSPECTED)
+    reasons = {name: _why_unsuitable_in_halt(run, name, condition) for name, condition in cluster.members.items()}
+    known, estimated, last = cluster.list_stored_heights(), cluster.estimate_heights(), cluster.find_last_block()
 
     def rank(name: str) -> tuple[object, ...]:
         # A Raft log is often one block ahead of its store.
         height = known.get(name, estimated.get(name, 0) - 1)
-        return height, name in known, survey.members[name].state is not MemberState.UNWRITABLE, name in survey.halts
+        return height, name in known, cluster.members[name].state is not MemberState.UNWRITABLE, name in cluster.halts
 
     member = sorted(_list_suitable(run, reasons), key=rank)[-1]
-    store = survey.stores[member]
+    store = cluster.stores[member]
     block = HaltedBlock(
         height=store["height"] or 0,
         hash=store["hash"],
@@ -103,10 +109,7 @@ def _require_cluster(run: Run) -> None:
     chain = run.chain
     # A member that is being rebuilt makes the cluster look like one whose migration is unfinished.
     is_finalized = any(profile["mode"] == Mode.RAFT and profile["final"] for profile in run.profiles.values())
-    if (
-        not (chain["state"] == "cluster" or (chain["state"] == "committed" and is_finalized))
-        or chain["membership_differences"]
-    ):
+    if not (chain["state"] == "cluster" or (chain["state"] == "committed" and is_finalized)):
         raise HaError(
             f"A backup needs a complete cluster of the members in the inventory. Run {typed_command('repair')} first. "
             "No node was stopped."
@@ -167,13 +170,13 @@ def _why_unsuitable(run: Run, name: str, leader: str, condition: Condition) -> s
 
 
 def _why_unsuitable_in_halt(run: Run, name: str, condition: Condition) -> str | None:
-    reading = run.results.get(Result.BACKUP_INSPECTED, name) or {}
-    if "store" not in reading:
+    inspected = run.results.get(Result.BACKUP_INSPECTED, name) or {}
+    if "store" not in inspected:
         return str(condition)
     if run.profiles[name]["mode"] == Mode.LOST:
         return "has lost its configuration"
-    if reading["is_running"]:
+    if inspected["is_running"]:
         return "missed the halt, and its node is running"
-    if reading["checksums"].get(CLIENT_BINARY, "") is None:
+    if inspected["checksums"].get(CLIENT_BINARY, "") is None:
         return "has a new execution client binary, which the restart after the copy would apply"
     return _why_client_is_unknown(run, name)

@@ -15,7 +15,9 @@ from ...module_utils._system.errors import HaError
 from ...module_utils._types.upgrade import ClientBinaries, ClientBinary, KeptBinary
 from .._findings.typed_command import is_literal, typed_command
 from .._run.client_unit import explain_unknown_unit, find_client_unit
-from .._run.registered import Result
+from .._run.decision_results import ClientUpgradePlan
+from .._run.module_results import BinaryResult
+from .._run.registered import Result, Variable
 from .._run.run import Run
 from .._run.vault import Verbatim
 
@@ -31,18 +33,6 @@ class ClientProgram(t.TypedDict):
 
     sha256: str
     file: str
-
-
-class ClientUpgradePlan(t.TypedDict):
-    """``due``: the members that get the binary in this run. ``upgraded``: those that have it already.
-
-    ``uploads``: the due members that have no copy of it. ``completes``: all members have it afterwards.
-    """
-
-    due: t.Sequence[str]
-    upgraded: t.Sequence[str]
-    uploads: t.Sequence[str]
-    completes: bool
 
 
 class RebuiltClient(t.TypedDict):
@@ -75,16 +65,14 @@ def read_client_program(run: Run) -> Verbatim[ClientProgram]:
     return {"sha256": digest.hexdigest(), "file": path}
 
 
-def _read_binaries(run: Run, variable: Result) -> dict[str, ClientBinaries]:
-    return {name: found for name, found in run.results.parts(variable, "client_binaries").items() if found}
+def _read_binaries(run: Run, variable: Variable[BinaryResult]) -> dict[str, ClientBinaries]:
+    return run.results.parts(variable, lambda each: each["client_binaries"])
 
 
 def plan_client_upgrade(run: Run) -> Verbatim[ClientUpgradePlan]:
     """Plan the upgrade of the selected members. Raises HaError if the binary of one cannot be replaced."""
-    binaries, selected = (
-        _read_binaries(run, Result.RESTART_CLIENT_COMPARED),
-        run.result(Result.RESTART_SCOPE)["selected"],
-    )
+    binaries = _read_binaries(run, Result.RESTART_CLIENT_COMPARED)
+    selected = run.result(Result.RESTART_SCOPE)["selected"]
     for name in selected:
         if not find_client_unit(run, name):
             raise HaError(
@@ -92,7 +80,7 @@ def plan_client_upgrade(run: Run) -> Verbatim[ClientUpgradePlan]:
                 "evnode_execution_service. Nothing was changed."
             )
         if name not in binaries:
-            reason = run.results.parts(Result.RESTART_CLIENT_COMPARED, "reason")[name]
+            reason = run.results.parts(Result.RESTART_CLIENT_COMPARED, lambda each: each["reason"]).get(name)
             raise HaError(f"Cannot upgrade the execution client of {name}: {reason}. Nothing was changed.")
     due = [name for name in selected if binaries[name]["is_due"]]
     upgraded = [name for name, found in binaries.items() if not found["is_due"]]
@@ -106,10 +94,10 @@ def plan_client_upgrade(run: Run) -> Verbatim[ClientUpgradePlan]:
 
 def list_upgraded(run: Run) -> list[str]:
     """Return the members whose client has the new binary by now."""
-    plan: ClientUpgradePlan | None = run.result(Result.RESTART_CLIENT_UPGRADE)
+    plan = run.find_result(Result.RESTART_CLIENT_UPGRADE)
     if not plan:
         return []
-    reverted = (run.result(Result.RESTART_REVERT) or {}).get("clients") or {}
+    reverted = run.part(Result.RESTART_REVERT, lambda each: each["clients"]) or {}
 
     def has_new_binary(name: str) -> bool:
         joined = run.results.get(Result.RESTART_JOINED, name) or {}
@@ -143,13 +131,9 @@ def describe_undo(run: Run) -> list[str]:
 
 
 def plan_rebuilt_client(run: Run) -> Verbatim[RebuiltClient]:
-    """Return the binary that has written the data which a member is about to copy, unless the member has it.
-
-    The operator's own client is replaced only if the inventory names it.
-    """
+    """Return the binary that has written the data which a member is about to copy, unless the member has it."""
     binaries, (member,) = _read_binaries(run, Result.REBUILD_CLIENT_COMPARED), run.chain["joining"]
     own, source = binaries.get(member), binaries.get(run.chain["seed_from"])
     if not own or not source or own["installed"]["sha256"] == source["installed"]["sha256"]:
         return {"binary": None}
-    is_permitted = own["is_managed"] or run.settings.get("evnode_execution_service")
-    return {"binary": source["installed"] if is_permitted else None}
+    return {"binary": source["installed"]}

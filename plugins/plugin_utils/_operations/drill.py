@@ -7,7 +7,6 @@
 from __future__ import annotations
 
 import typing as t
-from collections.abc import Mapping
 from itertools import pairwise
 
 from ...module_utils._system.errors import HaError
@@ -122,8 +121,7 @@ def check_da_before_drill(run: Run) -> DaDrill:
 
 def require_da_published(run: Run) -> None:
     """Raise HaError unless the leader after a fault has submitted a block that was produced since."""
-    submissions: Mapping[str, Mapping[str, object]] = run.results.parts(Result.DRILL_SUBMISSION, "submission")
-    waited = {name: submission for name, submission in submissions.items() if submission}
+    waited = run.results.parts(Result.DRILL_SUBMISSION, lambda each: each["submission"])
     if any(submission["done"] for submission in waited.values()):
         return
     seen = "; ".join(

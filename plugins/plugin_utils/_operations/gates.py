@@ -10,14 +10,17 @@ import typing as t
 from collections.abc import Callable, Mapping
 
 from ...module_utils._system.errors import HaError
+from ...module_utils._types.start import Subject
 from .._findings.typed_command import typed_command
 from .._health.in_sync import NOT_RESPONDING, REPLACE_HINT, tip_of, why_not_in_sync
+from .._health.next_start import OF_HOST, OF_NODE
 from .._run.maintenance import in_maintenance
 from .._run.registered import Result
 from .._run.results import UnreadableHost
 from .._run.run import Run
 from .._run.running_nodes import block_time_of, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
+from .stop_gate import find_obstacles, require_reliable_quorum, require_restartable, require_safe_copy
 from .successor import choose_successor, read_rule, refuse_futile_transfer, require_quorum
 
 
@@ -72,6 +75,7 @@ def require_spare_member(run: Run) -> Verbatim[SyncCheck]:
         )
     leader = find_leader(run)
     choose_successor(run, leader, in_sync)
+    require_restartable(run, [leader])
     return {"in_sync": in_sync, "leader": leader}
 
 
@@ -93,6 +97,10 @@ def check_leadership_transfer(run: Run) -> Verbatim[SyncCheck]:
         rule = read_rule(run, leader, [*peers_in_sync, leader], Result.VERIFICATION_REFERENCE)
         require_quorum(rule, successor)
         refuse_futile_transfer(run, leader, successor)
+        require_reliable_quorum(run, leader, in_sync)
+        if obstacle := find_obstacles(run, leader).get(successor):
+            raise HaError(f"Cannot transfer leadership: {obstacle}. {leader} still leads. Choose another member.")
+        require_restartable(run, [leader], _list_unchanged_subjects(run))
         # A rolling restart names its own successor, and has to be able to finish.
         if not run.values.get("successor") and (problem := rule.find_client_problem(successor)):
             raise HaError(
@@ -147,20 +155,36 @@ def require_peers_in_sync(run: Run) -> Verbatim[SyncCheck]:
             f"{member} was not restarted, because the other members would have no quorum. Not in sync: "
             f"{describe_lag(lagging)}. {REPLACE_HINT}"
         )
-    return {"in_sync": in_sync, "successor": choose_successor(run, member, [*in_sync, member])}
+    successor = choose_successor(run, member, [*in_sync, member])
+    require_restartable(run, [member], _list_unchanged_subjects(run))
+    return {"in_sync": in_sync, "successor": successor}
+
+
+def _list_unchanged_subjects(run: Run) -> tuple[Subject, ...]:
+    """Return what a member needs for its next start, except for what this run replaces before that start."""
+    replaced = {"binary": "evnode_program", "jwt": "evnode_new_jwt_secret_file"}
+    needed = OF_HOST if run.settings.get("evnode_reboot") else OF_NODE
+    return tuple(each for each in needed if each not in replaced or not run.settings.get(replaced[each]))
+
+
+def check_copy_stop(run: Run) -> None:
+    """Raise HaError if the member from which new members copy must not be stopped for its checkpoint."""
+    in_sync, _lagging = split_by_sync(run)
+    require_safe_copy(run, run.chain["seed_from"], in_sync, causes_downtime=bool(run.values["causes_downtime"]))
 
 
 def split_by_sync(run: Run) -> tuple[list[str], dict[str, str]]:
     """Return the members that are in sync, and what each of the others lacks.
 
     Members are not read at the same moment, but the second reading starts after the first has finished on all of them.
+    Joiners count only with the value ``has_joined``, which a task after this run's cutover sets.
     """
     tip = tip_of(
         run.results.statuses(Result.VERIFICATION_REFERENCE).values(), block_time_of(run.find_sequencer_profile())
     )
     in_sync, lagging = [], {}
     for name, status in run.results.status_results(Result.VERIFICATION_CURRENT).items():
-        if name in run.chain["joining"]:
+        if name in run.chain["joining"] and not run.values.get("has_joined"):
             continue
         if isinstance(status, UnreadableHost):
             lagging[name] = NOT_RESPONDING

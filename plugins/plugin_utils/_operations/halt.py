@@ -17,7 +17,7 @@ from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
 from .._run.vault import Verbatim
-from .halt_survey import Survey, read_survey
+from .halt_state import HaltState, read_halt_state
 
 
 class HaltScope(t.TypedDict):
@@ -33,66 +33,66 @@ class HaltRecord(t.TypedDict):
 
 def check_halt(run: Run) -> Verbatim[HaltScope]:
     require_confirmation(run, "halt", "A halt stops block production on all members, until you resume it.")
-    members = choose_members_to_stop(read_survey(run, Result.MAINTENANCE_STOPPED))
+    members = choose_members_to_stop(read_halt_state(run, Result.HALT_STOPPED))
     # A host that has missed a change of members still runs a node of the previous cluster.
     former = [name for name, profile in run.profiles.items() if profile["mode"] in (Mode.RAFT, Mode.LOST)]
     return {"members": list(dict.fromkeys([*members, *former]))}
 
 
-def choose_members_to_stop(survey: Survey) -> list[str]:
+def choose_members_to_stop(cluster: HaltState) -> list[str]:
     """Raises HaError if the other members could keep producing blocks."""
-    missed = [name for name, condition in survey.members.items() if not condition.has_node]
-    if len(missed) >= survey.quorum:
+    missed = [name for name, condition in cluster.members.items() if not condition.has_node]
+    if len(missed) >= cluster.quorum:
         raise HaError(
             f"The chain cannot be halted: {', '.join(missed)} could not be queried as members, and may keep producing "
-            f"blocks, because {survey.quorum} of {len(survey.members)} are a quorum. Make them reachable, and run "
+            f"blocks, because {cluster.quorum} of {len(cluster.members)} are a quorum. Make them reachable, and run "
             "again. In an emergency, turn their hosts off instead. That stops block production, but is no halt: it "
             f"continues when they boot. Nothing was changed. For details, run {typed_command('status')}"
         )
-    return [name for name in survey.members if name not in missed]
+    return [name for name in cluster.members if name not in missed]
 
 
 def record_halt(run: Run) -> HaltRecord:
-    survey, failures = read_survey(run, Result.MAINTENANCE_STOPPED), {}
-    for name in choose_members_to_stop(survey):
-        for step in (Result.MAINTENANCE_BLOCKED, Result.MAINTENANCE_STOPPED):
+    cluster, failures = read_halt_state(run, Result.HALT_STOPPED), {}
+    for name in choose_members_to_stop(cluster):
+        for step in (Result.HALT_BLOCKED, Result.HALT_STOPPED):
             if reason := reason_of(run.results.get(step, name)):
                 failures[name] = reason
     # These include what the members have kept from before a failed resume.
-    halts = {name: halt for name, halt in run.results.parts(Result.MAINTENANCE_BLOCKED, "halt").items() if halt}
-    return build_record(survey._replace(halts=halts), failures)
+    halts = run.results.parts(Result.HALT_BLOCKED, lambda each: each["halt"])
+    return build_record(cluster._replace(halts=halts), failures)
 
 
-def build_record(survey: Survey, failures: Mapping[str, str]) -> HaltRecord:
+def build_record(cluster: HaltState, failures: Mapping[str, str]) -> HaltRecord:
     """``failures``: why a member could not be stopped, or kept from starting."""
-    stopped = {*survey.stores, *survey.list_known_stopped()} - failures.keys()
-    logged = [store["logged"] for store in survey.stores.values() if store["logged"]]
+    stopped = {*cluster.stores, *cluster.list_known_stopped()} - failures.keys()
+    logged = [store["logged"] for store in cluster.stores.values() if store["logged"]]
     return {
         "stopped": sorted(stopped),
         # Any quorum has every committed block.
-        "height": max(logged) if len(logged) >= survey.quorum else None,
-        "stored_heights": survey.estimate_heights(),
-        "lines": [*_describe_failures(survey, failures), *_describe_blocks(survey)],
+        "height": max(logged) if len(logged) >= cluster.quorum else None,
+        "stored_heights": cluster.estimate_heights(),
+        "lines": [*_describe_failures(cluster, failures), *_describe_blocks(cluster)],
     }
 
 
-def _describe_failures(survey: Survey, failures: Mapping[str, str]) -> Iterator[str]:
+def _describe_failures(cluster: HaltState, failures: Mapping[str, str]) -> Iterator[str]:
     for name, reason in failures.items():
-        node = "is stopped, but starts again at a reboot" if name in survey.stores else "may still be running"
+        node = "is stopped, but starts again at a reboot" if name in cluster.stores else "may still be running"
         yield (
-            f"WARNING: {name} missed the halt: {survey.members[name].detail or reason.rstrip('.')}. Its node {node}. "
-            f"Before an upgrade, repair that host and run {survey.command('halt')}"
+            f"WARNING: {name} missed the halt: {cluster.members[name].detail or reason.rstrip('.')}. Its node {node}. "
+            f"Before an upgrade, repair that host and run {cluster.command('halt')}"
         )
 
 
-def _describe_blocks(survey: Survey) -> Iterator[str]:
-    last = survey.find_last_block()
-    if behind := survey.find_behind():
+def _describe_blocks(cluster: HaltState) -> Iterator[str]:
+    last = cluster.find_last_block()
+    if behind := cluster.find_behind():
         yield (
-            f"WARNING: The block stores differ: {survey.describe_behind(behind)}. The chain can resume with the same "
+            f"WARNING: The block stores differ: {cluster.describe_behind(behind)}. The chain can resume with the same "
             "software. Before you change it or migrate data, see docs/operate/halt.md#block-stores-that-differ"
         )
-    submitted = [store["submitted"] for store in survey.stores.values() if store["submitted"] is not None]
+    submitted = [store["submitted"] for store in cluster.stores.values() if store["submitted"] is not None]
     backup = f"To save them, run {typed_command('backup')}"
     if not submitted or last is None:
         yield f"No node reported its DA heights, so the last blocks may be unpublished. {backup}"

@@ -16,10 +16,11 @@ from ...module_utils._types.status import Receipt
 from .._findings.typed_command import typed_command
 from .._health.table import rows_from_modes
 from .._run.chain import Statistics, StatusRow
-from .._run.reference import describe_inventory_edit
+from .._run.module_results import ReceiptResult, TaskResult
 from .._run.registered import Result
-from .._run.results import Registered, reason_of
+from .._run.results import reason_of
 from .._run.run import Run
+from .._run.sequencer_host import describe_inventory_edit
 from .._run.vault import Verbatim
 from .abandoned_block import describe_failure, describe_removals
 from .rollback_target import rollback_command
@@ -66,7 +67,7 @@ class HandoverResult(_HandoverEndRequired, total=False):
     members: t.Sequence[StatusRow]
 
 
-def handover_outcome(receipts: Mapping[str, Registered | None], sequencer: str, required: int) -> Outcome:
+def handover_outcome(receipts: Mapping[str, ReceiptResult | None], sequencer: str, required: int) -> Outcome:
     """Evaluate the members' receipts; only that of the sequencer's host says whether the handover was committed.
 
     ``required``: how many members have to hold the next block.
@@ -103,7 +104,7 @@ def handover_outcome(receipts: Mapping[str, Registered | None], sequencer: str, 
     )
 
 
-def _why_silent(result: Registered | None) -> str:
+def _why_silent(result: TaskResult | None) -> str:
     return reason_of(result) or str((result or {}).get("msg") or "reported no result")
 
 
@@ -224,7 +225,7 @@ def rollback_sentence(back: Outcome, receipt: Receipt, command: str | None = Non
 
 def cutover_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the cluster: ``verdict``, ``stragglers``, ``reason`` and ``sentence``."""
-    results = run.results.by_member(Result.RAFT_BOOTSTRAP_HANDOVER)
+    results = run.results.by_member(Result.HANDOVER_RESULT)
     required = run.chain["cluster"]["quorum"]
     outcome = _with_names(run, handover_outcome(results, run.sequencer, required))
     handover = _handover_result(run, outcome, cutover_sentence)
@@ -238,11 +239,11 @@ def cutover_outcome(run: Run) -> HandoverResult:
 
 def rollback_outcome(run: Run) -> HandoverResult:
     """Return the outcome of the handover to the single sequencer, with the same keys."""
-    results = run.results.by_member(Result.RAFT_BOOTSTRAP_HANDOVER, run.chain["raft_members"])
+    results = run.results.by_member(Result.HANDOVER_RESULT, run.chain["raft_members"])
     outcome = _with_names(run, handover_outcome(results, run.sequencer, 1))
     command = rollback_command(run, is_forced=bool(run.settings.get("evnode_rollback_trust")))
     handover = _handover_result(run, outcome, functools.partial(rollback_sentence, command=command))
-    receipts = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER)
+    receipts = run.results.receipts(Result.HANDOVER_RESULT)
     if outcome.verdict != "healthy":
         handover["sentence"] = describe_failure(receipts, run.sequencer) or handover["sentence"]
     else:
@@ -302,7 +303,7 @@ def _with_names(run: Run, outcome: Outcome) -> Outcome:
 
 def _handover_result(run: Run, outcome: Outcome, describe: Callable[[Outcome, Receipt], str]) -> HandoverResult:
     """Return the outcome of a handover together with the receipt of the sequencer's host."""
-    receipt = run.results.receipts(Result.RAFT_BOOTSTRAP_HANDOVER).get(run.sequencer) or {}
+    receipt = run.results.receipts(Result.HANDOVER_RESULT).get(run.sequencer) or {}
     summary, pause = handover_summary(receipt), pause_s(receipt)
     short = describe_downtime(receipt) or summary
     statistics = {"evnode_summary": short, "evnode_last_block": outcome.height, "evnode_pause_s": pause}

@@ -11,6 +11,8 @@ import typing as t
 from .._clients.hosts import list_parts
 from .._clients.proxy import plan_proxy
 from .._findings.finding import is_blocked
+from .._health.full_nodes import list_compose_hosts
+from .._preflight.tools import list_packages
 from .._run.registered import Result
 from .._run.run import Run
 from .raft_firewall import compare_firewalls
@@ -28,11 +30,12 @@ def evaluate_inspection(run: Run) -> Inspection:
     """A member that could not be inspected counts as one with pending work, so the stages run and report why."""
     results = run.results.by_member(Result.PLAN_MEMBER).values()
     client_path = run.results.by_member(Result.CLIENTS_INSPECTED).values() if list_parts(run) else ()
-    has_work = any((result or {}).get("pending") != [] for result in (*results, *client_path))
-    if has_work or is_blocked(plan_proxy(run).findings):
+    full_nodes = [run.results.get(Result.FULL_NODES_INSPECTED, name) for name in list_compose_hosts(run)]
+    has_work = any((result or {}).get("pending") != [] for result in (*results, *client_path, *full_nodes))
+    if has_work or list_packages(run) or is_blocked(plan_proxy(run).findings):
         return {"is_up_to_date": False, "lines": []}
     if run.settings.get("evnode_close_raft_ports"):
         is_up_to_date = not compare_firewalls(run, Result.PLAN_MEMBER)["differ"]
     else:
-        is_up_to_date = not any(result["has_firewall"] for result in results)
+        is_up_to_date = not run.results.parts(Result.PLAN_MEMBER, lambda each: each["has_firewall"])
     return {"is_up_to_date": is_up_to_date, "lines": secret_warnings(run, Result.PLAN_MEMBER) if is_up_to_date else []}

@@ -16,11 +16,12 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
+from ...module_utils._types.status import StartRefusal
 from .._run.cluster_end import find_cluster_end
+from .._run.decision_results import OutageRecovery
 from .._run.members import hosts_from, list_catching_up
 from .._run.registered import Result
-from .._run.run import Run, cluster_suffix
-from .._run.vault import Verbatim
+from .._run.run import Run
 
 
 class Report(t.NamedTuple):
@@ -42,6 +43,8 @@ class Report(t.NamedTuple):
     """By member, this one included, the highest ``log`` that this host has recorded in the cluster of this number."""
     obstacles: Sequence[str] = ()
     """What prevents a start, as text: a fence, handover, promise, checkpoint, incomplete copy or full disk."""
+    refusal: StartRefusal | None = None
+    """Why its own unit does not start the stopped node."""
 
 
 class StartDecision(t.NamedTuple):
@@ -53,14 +56,6 @@ class StartDecision(t.NamedTuple):
     start: tuple[str, ...]
     reason: str = ""
     awaited: str = ""
-
-
-class OutageRecovery(t.TypedDict):
-    """``rejoin``: those in ``start`` that have left the cluster to catch up, and run as full nodes."""
-
-    start: Verbatim[t.Sequence[str]]
-    rejoin: Verbatim[t.Sequence[str]]
-    sentence: str
 
 
 def choose_members_to_start(reports: Sequence[Report], members: Sequence[str]) -> StartDecision:
@@ -105,6 +100,8 @@ def _why_stopped(report: Report, reports: Sequence[Report]) -> str:
     """Return why a stopped member may not start; empty if it may."""
     if report.mode != Mode.RAFT:
         return f"is in mode {report.mode}"
+    if report.refusal:
+        return f"has {report.refusal['found']}"
     if report.obstacles:
         return f"has {' and '.join(report.obstacles)}".replace("=NAME", f"={report.name}")
     return next(_outdated_reasons(report, reports), "")
@@ -150,8 +147,8 @@ def read_reports(run: Run) -> tuple[list[Report], list[str]]:
         ),
         {},
     )
-    names = {f"{node_id}{cluster_suffix(newest)}": name for name, node_id in run.ids.items()}
-    recorded = run.results.parts(Result.RAFT_BOOTSTRAP_RECORDED, "report")
+    names = run.roster.name_members(newest)
+    recorded = run.results.parts(Result.RECOVERY_RECORDED, lambda each: each["report"])
     reports = [
         Report(
             name=name,
@@ -162,8 +159,8 @@ def read_reports(run: Run) -> tuple[list[Report], list[str]]:
                 },
             },
         )
-        for name, report in run.results.parts(Result.RAFT_BOOTSTRAP_OUTAGE, "report").items()
-        if report and recorded[name]
+        for name, report in run.results.parts(Result.RECOVERY_OUTAGE, lambda each: each["report"]).items()
+        if name in recorded
     ]
     # Every member had lost its configuration, and has one again that was built from the inventory.
     return reports, [names.get(node_id, node_id) for node_id in membership] or run.names

@@ -9,7 +9,8 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Mapping, Sequence
 
-from .._run.registered import Result
+from .._run.module_results import FirewallResult
+from .._run.registered import Result, Variable
 from .._run.run import Run
 from .._run.vault import Verbatim
 
@@ -31,20 +32,21 @@ def raft_ports(run: Run) -> Verbatim[RaftPorts]:
     return compare_firewalls(run, Result.RAFT_PORTS_READ)
 
 
-def compare_firewalls(run: Run, reading: Result) -> RaftPorts:
+def compare_firewalls(run: Run, variable: Variable[FirewallResult]) -> RaftPorts:
     """Return by member the ``addresses`` from which the others connect to it, and the members that ``differ``."""
-    connecting, accepted, is_member, is_outdated = (
-        run.results.parts(reading, key) for key in ("addresses", "accepted", "is_member", "has_outdated_accounts")
-    )
+    connecting = run.results.parts(variable, lambda each: each["addresses"])
+    accepted = run.results.parts(variable, lambda each: each["accepted"])
+    outdated = run.results.parts(variable, lambda each: each["has_outdated_accounts"])
     addresses = {
-        name: {other: connecting[other].get(name) or [] for other in run.names if other != name} for name in run.names
+        name: {other: connecting.get(other, {}).get(name) or [] for other in run.names if other != name}
+        for name in run.names
     }
     return {
         "addresses": addresses,
         "differ": [
             name
-            for name in run.names
-            if is_member[name] and (is_outdated[name] or _differ(accepted[name], addresses[name]))
+            for name in run.results.parts(variable, lambda each: each["is_member"])
+            if name in outdated or _differ(accepted.get(name, {}), addresses[name])
         ],
     }
 

@@ -21,6 +21,8 @@ from .._run.run import Run
 from .._run.running_nodes import height_of
 from .._run.vault import Verbatim
 from .gates import find_leader, require_quorum_without_joiners
+from .rebuild_fork import check_histories
+from .stop_gate import require_reliable_quorum, require_safe_copy
 
 # Checks that fail if members have different histories, or if more than one node may be signing.
 _FORK_CHECKS = frozenset({"hash-differs", "raft-off", "seam", "second-node"})
@@ -61,8 +63,11 @@ def rebuild(run: Run) -> RebuildPlan:
     _check_copy(run, member, in_sync)
     status = run.results.statuses(Result.VERIFICATION_CURRENT)[leader]
     steps = list(_steps(run, member, is_quorum_kept=len(in_sync) > quorum))
-    stop = plan_member_stop(run, run.chain["seed_from"], in_sync)._asdict()
-    return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps, "stop": stop}
+    stop = plan_member_stop(run, run.chain["seed_from"], in_sync)
+    require_reliable_quorum(run, member, in_sync)
+    if run.chain["seed"] == "copy":
+        require_safe_copy(run, run.chain["seed_from"], in_sync, causes_downtime=stop.causes_downtime)
+    return {"height": height_of(status), "hash": status["head_hash"] or "", "steps": steps, "stop": stop._asdict()}
 
 
 def _refuse_during_fork(run: Run, member: str) -> None:
@@ -72,6 +77,8 @@ def _refuse_during_fork(run: Run, member: str) -> None:
         for name, status in run.results.statuses(Result.VERIFICATION_STATUS).items()
         if any(part.startswith("headers.") for part in status["reasons"])
     ]
+    if check_histories(run, member):
+        expected += [("hash-differs", name) for name in run.names]
     if member in run.profiles and run.profiles[member]["mode"] == Mode.FOLLOWER:
         expected.append(("raft-off", member))  # an interrupted rebuild has left it running as a full node
     errors = [
@@ -119,18 +126,19 @@ def _check_copy(run: Run, member: str, in_sync: list[str]) -> None:
             "block production in a cluster of three. Run "
             f"{typed_command('rebuild', evnode_rebuild=member, evnode_seed='copy')}"
         )
-    status = statuses.get(source)
-    if copies and (source not in in_sync or (status and status["history"] and status["history"]["forks"])):
+    if copies and source not in in_sync:
         raise HaError(
-            f"Cannot copy the block store from {source}: the source must be another member that is in sync and has no "
-            "orphaned block. Name such a member in evnode_seed_from. Nothing was changed."
+            f"Cannot copy the block store from {source}: the source must be another member that is in sync. "
+            "Name such a member in evnode_seed_from. Nothing was changed."
         )
 
 
 def _require_client_copy(run: Run, member: str) -> None:
-    unit = find_client_unit(run, member)
-    if not unit or unit != find_client_unit(run, run.chain["seed_from"]):
-        remedy = "Set evnode_execution_service to the client's unit, and run again with -e evnode_seed=copy"
+    if problem := run.chain["client_copy_problem"]:
+        remedy = (
+            f"That data cannot be copied: {problem}. Correct that, or set evnode_execution_service to the client's "
+            "unit, and run again with -e evnode_seed=copy"
+        )
     elif run.chain["seed"] != "copy":
         remedy = "Run again with -e evnode_seed=copy"
     else:

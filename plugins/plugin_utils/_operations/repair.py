@@ -10,26 +10,39 @@ import typing as t
 from collections.abc import Iterator
 
 from ...module_utils._system.errors import HaError
-from .._discovery.availability import describe_missing_reference
+from .._discovery.availability import advise_on_differences, describe_missing_sequencer, describe_missing_stand_in
 from .._findings.typed_command import typed_command
-from .._plan.cluster_changes import find_changed_settings
+from .._plan.cluster_changes import find_changed_settings, find_held_settings
 from .._run.member_states import MemberState, classify_members
-from .._run.prerequisites import advise
 from .._run.run import Run
 
-_FOR_ALL_MEMBERS = ("evnode_watch_port", "evnode_client_proxy", "evnode_proxy_ports")
+_FOR_ALL_MEMBERS = ("evnode_watch_port", "evnode_client_proxy", "evnode_proxy_ports", "evnode_rpc_port")
 
 
 class RepairScope(t.TypedDict):
+    """``holds_settings``: whether the run has to skip the steps that would apply a changed setting."""
+
+    holds_settings: bool
     lines: t.Sequence[str]
 
 
 def check_repair(run: Run) -> RepairScope:
     """Return ``lines`` about what this run leaves out. Raises HaError. Stopped members have been started before."""
+    if run.mix_up:
+        raise HaError(f"{run.mix_up} Until then, repair only starts stopped members.")
     _refuse_unknown_state(run)
     _refuse_other_members(run)
     _refuse_partial_change(run)
-    return {"lines": list(_describe_single(run) if run.chain["state"] == "single" else _describe_absent(run))}
+    if run.chain["state"] == "single":
+        return {"holds_settings": False, "lines": list(_describe_single(run))}
+    lines = list(_describe_absent(run))
+    if held := find_held_settings(run):
+        lines.append(
+            f"WARNING: The inventory has an unknown setting, {'; '.join(run.settings.unknown)}. So this run does not "
+            f"change {' and '.join(held)}, and leaves the services, the proxy and the Raft firewall as they are. "
+            "Correct the name, and run it again."
+        )
+    return {"holds_settings": bool(held), "lines": lines}
 
 
 def _refuse_unknown_state(run: Run) -> None:
@@ -38,8 +51,10 @@ def _refuse_unknown_state(run: Run) -> None:
         raise HaError(f"{outdated['finding']} {outdated['remedy']}")
     if chain["state"] != "unknown":
         return
-    if run.reference["kind"] == "inventory" and any(profile["membership"] for profile in run.profiles.values()):
-        raise HaError(describe_missing_reference(run))
+    if not name and run.roster.missing:
+        raise HaError(describe_missing_sequencer(run))
+    if run.sequencer_choice["kind"] == "inventory" and any(profile["membership"] for profile in run.profiles.values()):
+        raise HaError(describe_missing_stand_in(run))
     reason = chain["unread"].get(name, "runs none").rstrip(".")
     raise HaError(
         f"Found neither a cluster nor a single sequencer: {name} {reason}. Nothing was changed. "
@@ -48,16 +63,11 @@ def _refuse_unknown_state(run: Run) -> None:
 
 
 def _refuse_other_members(run: Run) -> None:
-    differences, missing = run.chain["membership_differences"], run.chain["missing"]
-    if not differences:
-        return
-    remedy = f"To change the members to those of the inventory, run {advise(run, 'migrate')}"
-    if missing:
-        remedy = f"Put {', '.join(missing)} back into the inventory, even if the host is down. {remedy}"
-    raise HaError(
-        "repair only starts stopped members while the inventory differs from the Raft membership. "
-        f"{' '.join(differences)} {remedy}"
-    )
+    if differences := run.chain["membership_differences"]:
+        raise HaError(
+            "repair only starts stopped members while the inventory differs from the Raft membership. "
+            f"{' '.join(differences)} {advise_on_differences(run)}"
+        )
 
 
 def _refuse_partial_change(run: Run) -> None:
@@ -77,7 +87,7 @@ def _describe_single(run: Run) -> Iterator[str]:
         f"{run.sequencer} is a single sequencer, so this run only updates the proxy and the services that are "
         "installed. It starts no node and no migration."
     )
-    if run.reference["kind"] == "inventory":
+    if run.sequencer_choice["kind"] == "inventory":
         yield f"If you want a cluster, run {typed_command()}"
 
 

@@ -10,54 +10,30 @@ import typing as t
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
-from ...module_utils._member.successor_rule import SuccessorRule
+from ...module_utils._election.successor_rule import SuccessorRule
 from ...module_utils._node import da_client
 from ...module_utils._system.errors import HaError
 from .._discovery.availability import describe_quorum
 from .._findings.finding import BLOCK, format_table
 from .._findings.typed_command import typed_command
-from .._health.da import da_readings, is_frozen, node_settings, repair_start_heights
+from .._health.da import da_results, is_frozen, node_settings, repair_start_heights
 from .._health.da_access import access_problem
 from .._health.in_sync import REPLACE_HINT
 from .._plan.downtime import describe_expected_transfer, describe_longest_wait
+from .._run.decision_results import RestartOrder, RestartScope
 from .._run.maintenance import in_maintenance
-from .._run.registered import Result
+from .._run.module_results import RestartResult
+from .._run.registered import Result, Variable
 from .._run.run import Run
 from .._run.running_nodes import block_times, find_leaders, find_raft_nodes
 from .._run.vault import Verbatim
-from .client_upgrade import HALT_HINT, PROGRAM, ClientUpgradePlan
+from . import chain_file
+from .client_upgrade import HALT_HINT, PROGRAM
 from .successor import rank_successors, read_rule
-from .upgrade import UpgradePlan
 
 _ALL = "all"
 _BINARIES = {"evnode_program": "the binary", PROGRAM: "the execution client"}
 _REBOOT = "evnode_reboot is set"
-
-
-class RestartScope(t.TypedDict):
-    """``selected``: members that the run may restart. ``requested``: those that it restarts even without a change.
-
-    ``down``: members that are unreadable or stopped, and that the run works without. ``frozen``: members whose
-    DA-included height it repairs, with the DA height from which each has to read.
-    """
-
-    selected: t.Sequence[str]
-    requested: t.Sequence[str]
-    down: t.Sequence[str]
-    frozen: t.Mapping[str, int]
-
-
-class RestartOrder(t.TypedDict):
-    """``changed_members`` get new settings. ``canary``: the one that leads with them before the leader gets them.
-
-    ``written_first``: members whose files need not wait for their turn.
-    """
-
-    order: Verbatim[t.Sequence[str]]
-    changed_members: Verbatim[t.Sequence[str]]
-    canary: Verbatim[str | None]
-    written_first: Verbatim[t.Sequence[str]]
-    steps: t.Sequence[str]
 
 
 class RestartReport(t.TypedDict):
@@ -106,9 +82,9 @@ def restart_scope(run: Run) -> Verbatim[RestartScope]:
 def _find_frozen(run: Run, names: Sequence[str], *, is_named: bool) -> dict[str, int]:
     """Return the DA height from which each frozen member has to read again."""
     statuses, settings = run.results.statuses(Result.RESTART_BEFORE), node_settings(run, run.find_sequencer_profile())
-    readings = {name: da for name in names if name in statuses and (da := statuses[name]["da"])}
+    da_statuses = {name: da for name in names if name in statuses and (da := statuses[name]["da"])}
     heights = repair_start_heights(statuses)
-    return {name: heights[name] for name, da in readings.items() if is_named or is_frozen(da, settings)}
+    return {name: heights[name] for name, da in da_statuses.items() if is_named or is_frozen(da, settings)}
 
 
 def restart_order(run: Run) -> RestartOrder:
@@ -132,7 +108,7 @@ def restart_order(run: Run) -> RestartOrder:
     # Stopped members are started first, so they count.
     rule = read_rule(run, next(iter(leaders), ""), list(statuses), Result.RESTART_BEFORE)
     ranking = rank_successors(rule, run.names, statuses)
-    if _list_binaries(run) or statuses.keys() - set(running):  # the last follower takes over
+    if _installs_files(run) or statuses.keys() - set(running):  # the last follower takes over
         ranking.sort(key=rule.rank, reverse=True)
     failing = [name for name, status in statuses.items() if status["crashes"] or status["unit_active"] is False]
     # Stopped members come first, because the others are restarted only while these are in sync.
@@ -142,7 +118,7 @@ def restart_order(run: Run) -> RestartOrder:
     )
     restarts = [name for name in order if name in reasons]
     steps = [*_planned_steps(run, restarts, reasons), *_remaining_work(run, scope)]
-    states = (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {}
+    states = run.part(Result.NODE_CONFIG_CHECKED, lambda each: each["states"]) or {}
     changed = [name for name in order if name in states and states[name]["changes"]]
     previews = {name: result for name, result in run.results.by_member(Result.RESTART_PREVIEW).items() if result}
     harmless = [
@@ -180,14 +156,15 @@ def _choose_canary(
 ) -> str | None:
     """Return the member that takes over from a leader that is about to get new settings or a new binary.
 
-    The first one, so that a quorum keeps proven files. With a new binary the last one, so that no old node follows it.
+    The first one, so that a quorum keeps proven files. With a new binary or chain file the last one, so that no old
+    node follows it.
     """
     followers = [name for name in order if name not in leaders]
-    upgrade: UpgradePlan | None = run.result(Result.RESTART_UPGRADE)
+    upgrade = run.find_result(Result.RESTART_UPGRADE)
     if upgrade and not upgrade["needs_canary"]:
         return None
-    client_upgrade: ClientUpgradePlan | None = run.result(Result.RESTART_CLIENT_UPGRADE)
-    plans = [plan for plan in (upgrade, client_upgrade) if plan]
+    client_upgrade = run.find_result(Result.RESTART_CLIENT_UPGRADE)
+    plans = [plan for plan in (upgrade, client_upgrade, chain_file.find_plan(run)) if plan]
     if not set(leaders) & {*changed, *(name for plan in plans for name in plan["due"])}:
         return None
     if not followers:  # an earlier run has updated them
@@ -196,7 +173,7 @@ def _choose_canary(
             if plan["upgraded"] or not changed:
                 candidates = [name for name in candidates if name in plan["upgraded"]]
         return next(iter(rank_successors(rule, candidates, run.results.statuses(Result.RESTART_BEFORE))), None)
-    if _list_binaries(run) or set(followers) - set(running):
+    if _installs_files(run) or set(followers) - set(running):
         return followers[-1]
     return followers[0]
 
@@ -205,6 +182,8 @@ def _planned_steps(run: Run, order: Sequence[str], reasons: Mapping[str, str]) -
     if not order:
         yield _nothing_to_apply(run)
         return
+    if chain := chain_file.find_plan(run):
+        yield from chain["lines"]
     reboots = ", rebooting each host" if run.settings.get("evnode_reboot") else ""
     pace = " one at a time," if len(order) > 1 else ""
     yield (
@@ -224,9 +203,9 @@ def restart_report(run: Run) -> RestartReport:
     """Return ``lines`` about each restart of this run, the downtime, and the members that are not up to date."""
     scope, order = run.result(Result.RESTART_SCOPE), run.result(Result.RESTART_ORDERED)["order"]
 
-    def restarts(variable: Result, names: Sequence[str]) -> dict[str, str]:
-        results = run.results.by_member(variable, names)
-        return {name: result["restart_reason"] for name, result in results.items() if _has_restarted(result)}
+    def restarts(variable: Variable[RestartResult], names: Sequence[str]) -> dict[str, str]:
+        reasons = run.results.parts(variable, lambda each: each["restart_reason"])
+        return {name: reasons[name] for name in names if name in reasons}
 
     lines = [f"Restarted {name}: {reason}." for name, reason in restarts(Result.RESTART_JOINED, order).items()]
     if run.settings.get("evnode_reboot"):
@@ -242,16 +221,21 @@ def restart_report(run: Run) -> RestartReport:
         lines.append(" ".join([update, _describe_max_gap(run), *_describe_client_wait(run)]))
     else:
         lines.append(_nothing_to_apply(run))
-    return {"lines": [*lines, *_remaining_work(run, scope)]}
-
-
-def _has_restarted(result: Mapping[str, object] | None) -> bool:
-    return bool((result or {}).get("restart_reason"))
+    return {"lines": [*lines, *chain_file.describe_result(run), *_remaining_work(run, scope)]}
 
 
 def _describe_update(run: Run) -> str:
-    binaries = [f"{_BINARIES[setting]} {value}" for setting, value in _list_binaries(run).items()]
+    binaries = []
+    for setting, value in _list_binaries(run).items():
+        checksum = run.settings.get(f"{setting}_sha256")
+        binaries.append(f"{_BINARIES[setting]} {value}" + (f" (SHA-256 {checksum})" if checksum else ""))
+    if chain := chain_file.find_plan(run):
+        binaries.append(f"the chain file {chain['file']}" if chain["file"] else "the same chain rules")
     return " and ".join(binaries) or "the settings from the inventory"
+
+
+def _installs_files(run: Run) -> bool:
+    return bool(_list_binaries(run) or chain_file.find_plan(run))
 
 
 def _list_binaries(run: Run) -> dict[str, str]:
@@ -271,7 +255,8 @@ def _nothing_to_apply(run: Run) -> str:
 def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
     """Yield a line for each member that this run leaves out of date."""
     command = typed_command("restart")
-    for name, result in run.results.by_member(Result.RESTART_EXAMINED).items():
+    reasons = run.results.parts(Result.RESTART_EXAMINED, lambda each: each["restart_reason"])
+    for name in run.names:
         if name in in_maintenance(run):
             yield f"{name} is in maintenance and was not updated. When it is back, run {command}"
         elif name in run.chain["down"]:
@@ -282,8 +267,8 @@ def _remaining_work(run: Run, scope: RestartScope) -> Iterator[str]:
             )
         elif name in scope["down"]:
             yield f"{name} is down and was not started. To start it, run {typed_command('repair')}"
-        elif name not in scope["selected"] and _has_restarted(result):
-            yield f"Restart pending on {name}: {result['restart_reason']}. To apply it, run {command}"
+        elif name not in scope["selected"] and name in reasons:
+            yield f"Restart pending on {name}: {reasons[name]}. To apply it, run {command}"
 
 
 def _describe_max_gap(run: Run) -> str:
@@ -300,8 +285,8 @@ def _describe_max_gap(run: Run) -> str:
 
 def _describe_client_wait(run: Run) -> list[str]:
     variables = (Result.RESTART_JOINED, Result.RESTART_TRANSFERRED)
-    results = [result or {} for variable in variables for result in run.results.by_member(variable).values()]
-    return describe_longest_wait([result["transfer"] for result in results if result.get("transfer")])
+    transfers = [run.results.parts(variable, lambda each: each["transfer"]) for variable in variables]
+    return describe_longest_wait([times for by_member in transfers for times in by_member.values()])
 
 
 def require_da_access(run: Run) -> None:
@@ -312,11 +297,11 @@ def require_da_access(run: Run) -> None:
     refusals = (da_client.TOKEN_REJECTED, da_client.READ_ONLY, da_client.CANNOT_SUBMIT)
     problems = [
         problem
-        for name, reading in da_readings(run, Result.VERIFICATION_DA_ACCESS).items()
-        if "access" in reading
-        and reading["access"]["result"] in refusals
-        and not ("current_access" in reading and reading["current_access"]["result"] in refusals)
-        and (problem := access_problem(name, reading["access"], BLOCK))
+        for name, da_result in da_results(run, Result.VERIFICATION_DA_ACCESS).items()
+        if "access" in da_result
+        and da_result["access"]["result"] in refusals
+        and not ("current_access" in da_result and da_result["current_access"]["result"] in refusals)
+        and (problem := access_problem(name, da_result["access"], BLOCK))
     ]
     if problems:
         raise HaError(

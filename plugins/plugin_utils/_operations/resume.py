@@ -18,7 +18,7 @@ from .._run.member_states import MemberState, describe_repair
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.vault import Verbatim
-from .halt_survey import Survey, read_survey
+from .halt_state import HaltState, read_halt_state
 
 Checksums = Mapping[str, "str | None"]
 _FILES = {NODE_BINARY: "node binary", CLIENT_BINARY: "execution client binary", CHAIN_FILE: "chain file"}
@@ -52,38 +52,38 @@ class ResumePlan(t.TypedDict):
 
 def check_resume(run: Run) -> Verbatim[ResumePlan]:
     require_confirmation(run, "resume", "This run ends the halt of the chain.")
-    survey = read_survey(run, Result.MAINTENANCE_SOFTWARE)
-    readings = {name: run.results.get(Result.MAINTENANCE_SOFTWARE, name) for name in survey.stores}
+    cluster = read_halt_state(run, Result.HALT_SOFTWARE)
+    results = {name: run.results.get(Result.HALT_SOFTWARE, name) or {} for name in cluster.stores}
     request = ResumeRequest(
-        installed={name: reading["checksums"] for name, reading in readings.items()},
-        running=[name for name, reading in readings.items() if reading["is_running"]],
+        installed={name: result["checksums"] for name, result in results.items()},
+        running=[name for name, result in results.items() if result["is_running"]],
         program_sha256=run.values.get("program_sha256"),
         destroyed=run.settings.get("evnode_resume_destroyed"),
         accepts_lag=run.settings.get("evnode_resume_accept_lag"),
     )
-    return plan_resume(survey, request, is_cluster=run.chain["state"] != "single")
+    return plan_resume(cluster, request, is_cluster=run.chain["state"] != "single")
 
 
-def plan_resume(survey: Survey, request: ResumeRequest, *, is_cluster: bool = True) -> ResumePlan:
+def plan_resume(cluster: HaltState, request: ResumeRequest, *, is_cluster: bool = True) -> ResumePlan:
     """Raises HaError if members could produce or execute blocks by different rules."""
-    unseen, unwritable = _list_unseen(survey, request.destroyed), survey.list_in_state(MemberState.UNWRITABLE)
+    unseen, unwritable = _list_unseen(cluster, request.destroyed), cluster.list_in_state(MemberState.UNWRITABLE)
     if is_cluster:
-        _require_quorum(survey, unseen, unwritable)
-    left_halted = [name for name in unwritable if name in survey.halts and name not in request.running]
+        _require_quorum(cluster, unseen, unwritable)
+    left_halted = [name for name in unwritable if name in cluster.halts and name not in request.running]
     checksums = {name: files for name, files in request.installed.items() if name not in left_halted}
     wanted = request.program_sha256
     upgrade = [name for name, files in checksums.items() if wanted and files[NODE_BINARY] != wanted]
-    _require_halted(survey, [name for name in upgrade if name not in survey.halts or name in request.running])
+    _require_halted(cluster, [name for name in upgrade if name not in cluster.halts or name in request.running])
     checksums.update({name: {**checksums[name], NODE_BINARY: wanted} for name in upgrade})
     changes = {
-        name: _list_changed(survey.halts[name]["checksums"], checksums[name])
+        name: _list_changed(cluster.halts[name]["checksums"], checksums[name])
         for name in checksums
-        if name in survey.halts
+        if name in cluster.halts
     }
-    _require_same_software(survey, checksums, {file for files in changes.values() for file in files}, unseen)
-    lines = list(_check_stores(survey, request, checksums))
+    _require_same_software(cluster, checksums, {file for files in changes.values() for file in files}, unseen)
+    lines = list(_check_stores(cluster, request, checksums))
     lines += [
-        f"WARNING: {name} stays halted, because it {survey.members[name]}. Repair it, and run the same command again."
+        f"WARNING: {name} stays halted, because it {cluster.members[name]}. Repair it, and run the same command again."
         for name in left_halted
     ]
     test_host = next(iter(upgrade or [name for name, files in changes.items() if NODE_BINARY in files]), None)
@@ -91,16 +91,16 @@ def plan_resume(survey: Survey, request: ResumeRequest, *, is_cluster: bool = Tr
         "unwritable": unwritable,
         "upgrade": upgrade,
         "stopped": [*unseen, *left_halted],
-        "height": survey.find_last_block(),
+        "height": cluster.find_last_block(),
         "new_binary": checksums[test_host][NODE_BINARY] if test_host else None,
         "test_host": test_host,
         "lines": lines,
     }
 
 
-def _list_unseen(survey: Survey, destroyed: Collection[str]) -> list[str]:
+def _list_unseen(cluster: HaltState, destroyed: Collection[str]) -> list[str]:
     """Return the members that were not read, and may still exist."""
-    unread = survey.list_in_state(MemberState.UNREACHABLE)
+    unread = cluster.list_in_state(MemberState.UNREACHABLE)
     if wrong := [name for name in destroyed if name not in unread]:
         raise HaError(
             f"evnode_resume_destroyed names {wrong[0]}, which responds or is not a member. Correct the name, or omit "
@@ -109,31 +109,31 @@ def _list_unseen(survey: Survey, destroyed: Collection[str]) -> list[str]:
     return [name for name in unread if name not in destroyed]
 
 
-def _require_quorum(survey: Survey, unseen: Sequence[str], unwritable: Sequence[str]) -> None:
+def _require_quorum(cluster: HaltState, unseen: Sequence[str], unwritable: Sequence[str]) -> None:
     """A later run trusts the records of any quorum, so a quorum has to record this one."""
-    if len(unseen) >= survey.quorum:
+    if len(unseen) >= cluster.quorum:
         raise _unseen_error(unseen, "Too few members could be queried to compare their binaries.")
-    if len(unseen) + len(unwritable) >= survey.quorum:
-        problems = "; ".join(f"{name} {survey.members[name]}" for name in (*unseen, *unwritable))
+    if len(unseen) + len(unwritable) >= cluster.quorum:
+        problems = "; ".join(f"{name} {cluster.members[name]}" for name in (*unseen, *unwritable))
         raise HaError(
             f"Too few members can record the end of the halt: {problems}. Repair these hosts, and run the same command "
             "again. Nothing was changed."
         )
 
 
-def _require_halted(survey: Survey, missed: Sequence[str]) -> None:
+def _require_halted(cluster: HaltState, missed: Sequence[str]) -> None:
     for name in missed:
-        if survey.members[name].state is MemberState.UNWRITABLE:
+        if cluster.members[name].state is MemberState.UNWRITABLE:
             raise HaError(
-                f"The new binary cannot be installed on {name}, which {survey.members[name]} and has missed the halt. "
+                f"The new binary cannot be installed on {name}, which {cluster.members[name]} and has missed the halt. "
                 f"Nothing was changed. If its disk is beyond repair, destroy the host and add "
                 f"-e evnode_resume_destroyed={name} to this command. Otherwise repair it, and first run "
-                f"{survey.command('halt')}"
+                f"{cluster.command('halt')}"
             )
     if missed:
         raise HaError(
             f"The new binary cannot be installed on {', '.join(missed)}, which the halt has not stopped. Nothing was "
-            f"changed. First run {survey.command('halt')}"
+            f"changed. First run {cluster.command('halt')}"
         )
 
 
@@ -142,80 +142,86 @@ def _list_changed(before: Checksums, now: Checksums) -> list[str]:
 
 
 def _require_same_software(
-    survey: Survey, checksums: Mapping[str, Checksums], changed: Collection[str], unseen: Sequence[str]
+    cluster: HaltState, checksums: Mapping[str, Checksums], changed: Collection[str], unseen: Sequence[str]
 ) -> None:
     # Clients that the operator has installed may always have differed. But a member that the others have resumed
     # without cannot tell what has changed.
-    is_late = 0 < len(survey.halts) < survey.quorum
+    is_late = 0 < len(cluster.halts) < cluster.quorum
     for file in _FILES:
         if file == NODE_BINARY or file in changed or is_late:
             _require_same(file, checksums)
-    stopped = survey.list_known_stopped()
+    stopped = cluster.list_known_stopped()
     if changed and not is_late and (missed := [name for name in unseen if name not in stopped]):
         files = " and ".join(_FILES[file] for file in sorted(changed))
         raise _unseen_error(missed, f"{', '.join(missed)} missed the halt, and could lead with the previous {files}.")
 
 
-def _check_stores(survey: Survey, request: ResumeRequest, checksums: Mapping[str, Checksums]) -> Iterator[str]:
+def _check_stores(cluster: HaltState, request: ResumeRequest, checksums: Mapping[str, Checksums]) -> Iterator[str]:
     """Yield warnings. Raises HaError if a member would execute old blocks with other software than the rest did."""
-    previous = _find_previous_software(survey, request, checksums)
+    previous = _find_previous_software(cluster, request, checksums)
     if not previous:
         return
-    behind = {name: height for name, height in survey.find_behind().items() if name not in request.destroyed}
+    behind = {name: height for name, height in cluster.find_behind().items() if name not in request.destroyed}
     risk = (
         "A member that is behind executes old blocks with the new software, and fails if that computes another state."
     )
-    if all(halt["stored_heights"] is None for halt in survey.halts.values()):
-        yield f"WARNING: Version 1.2.0 of the collection recorded this halt, without the block stores' heights. {risk}"
+    if all(halt["stored_heights"] is None for halt in cluster.halts.values()):
+        yield f"WARNING: No member has recorded the block stores' heights at this halt. {risk}"
     elif behind and request.accepts_lag:
-        yield f"WARNING: evnode_resume_accept_lag is set, and {survey.describe_behind(behind)}. {risk}"
+        yield f"WARNING: evnode_resume_accept_lag is set, and {cluster.describe_behind(behind)}. {risk}"
     elif behind:
-        steps = [f"  {number}. {step}" for number, step in enumerate(_list_steps(survey, request, previous, behind), 1)]
+        steps = [
+            f"  {number}. {step}" for number, step in enumerate(_list_steps(cluster, request, previous, behind), 1)
+        ]
         summary = (
-            f"The software has changed, and the block stores differ: {survey.describe_behind(behind)}. {risk} Nothing "
+            f"The software has changed, and the block stores differ: {cluster.describe_behind(behind)}. {risk} Nothing "
             "was changed. Let it catch up first:"
         )
         override = (
             "If the new software executes the existing blocks as before, add -e evnode_resume_accept_lag=true instead."
         )
         raise HaError("\n".join([summary, *steps, override]))
-    elif unknown := sorted(survey.stores.keys() - survey.list_stored_heights().keys()):
+    elif unknown := sorted(cluster.stores.keys() - cluster.list_stored_heights().keys()):
         yield f"WARNING: The height of the block store of {', '.join(unknown)} is unknown. {risk}"
 
 
-def _find_previous_software(survey: Survey, request: ResumeRequest, checksums: Mapping[str, Checksums]) -> Checksums:
+def _find_previous_software(
+    cluster: HaltState, request: ResumeRequest, checksums: Mapping[str, Checksums]
+) -> Checksums:
     """Return the files that executed the last stored block, if they are not those with which the chain would resume."""
-    if not survey.halts or not checksums:
+    if not cluster.halts or not checksums:
         return {}
-    heights, binary = survey.estimate_heights(), next(iter(checksums.values()))[NODE_BINARY]
+    heights, binary = cluster.estimate_heights(), next(iter(checksums.values()))[NODE_BINARY]
     # The files of a node that was already stopped at the halt may have been replaced before it.
     ranks = {
         name: (heights.get(name, 0), store["submitted"] is not None, bool(store["software"]))
-        for name, store in survey.stores.items()
+        for name, store in cluster.stores.items()
     }
     differences = []
     for name, rank in ranks.items():
         if rank == max(ranks.values()):
-            before = survey.stores[name]["software"] or request.installed[name]
+            before = cluster.stores[name]["software"] or request.installed[name]
             changed = _list_changed(before, {**request.installed[name], NODE_BINARY: binary})
             differences.append({file: before.get(file) for file in changed})
     # During a rolling upgrade, more than one binary executes each block.
     return min(differences, key=len)
 
 
-def _list_steps(survey: Survey, request: ResumeRequest, previous: Checksums, behind: Collection[str]) -> Iterator[str]:
+def _list_steps(
+    cluster: HaltState, request: ResumeRequest, previous: Checksums, behind: Collection[str]
+) -> Iterator[str]:
     for file, checksum in previous.items():
         if replaced := [name for name, files in request.installed.items() if files.get(file, checksum) != checksum]:
             short = (checksum or "unknown")[:12]
             yield f"Put the previous {_FILES[file]} (SHA-256: {short}) back on {', '.join(replaced)}."
-    repairs = {name: step for name in behind if (step := describe_repair(name, survey.members[name].state))}
+    repairs = {name: step for name in behind if (step := describe_repair(name, cluster.members[name].state))}
     # The resume has to reach these. The other repairs need a running chain.
-    broken = survey.list_in_state(MemberState.UNREACHABLE) + survey.list_in_state(MemberState.UNWRITABLE)
+    broken = cluster.list_in_state(MemberState.UNREACHABLE) + cluster.list_in_state(MemberState.UNWRITABLE)
     yield from (step for name, step in repairs.items() if name in broken)
-    yield f"Resume with the previous software, which produces blocks: {survey.command('resume')}"
+    yield f"Resume with the previous software, which produces blocks: {cluster.command('resume')}"
     yield from (step for name, step in repairs.items() if name not in broken)
     yield f"Check that all members are in sync: {typed_command('status')}"
-    yield f"Halt the chain again: {survey.command('halt')}"
+    yield f"Halt the chain again: {cluster.command('halt')}"
     yield "Repeat the upgrade."
 
 

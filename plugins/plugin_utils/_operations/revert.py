@@ -7,36 +7,28 @@
 from __future__ import annotations
 
 import typing as t
+from collections.abc import Sequence
 
 from ...module_utils._system.errors import HaError
 from .._config.da_polling import has_new_binary
 from .._config.snapshot import DA_POLLING
 from .._findings.typed_command import typed_command
-from .._run.registered import Result
+from .._run.decision_results import Revert
+from .._run.module_results import TaskResult
+from .._run.registered import Result, Variable
 from .._run.run import Run
-from .._run.vault import Verbatim
-from . import client_upgrade
+from . import chain_file, client_upgrade
 from .upgrade import describe_undo
 
-_STEPS = (
+_STEPS: Sequence[Variable[TaskResult]] = (
     Result.RESTART_JOINED,
     Result.RESTART_LED,
     Result.RESTART_GUARDED,
     Result.RESTART_TRANSFERRED,
     Result.RESTART_GATE,
+    Result.RESTART_CHAIN_GATE,
 )
 """The tasks that can end a rollout, the most telling error first."""
-
-
-class Revert(t.TypedDict):
-    """``order``: the members that get their previous settings back.
-
-    ``clients``: those whose execution client gets its previous binary back, with the checksum of that binary.
-    """
-
-    error: str
-    order: Verbatim[t.Sequence[str]]
-    clients: Verbatim[t.Mapping[str, str]]
 
 
 class RolloutChanges(t.TypedDict):
@@ -47,7 +39,7 @@ class RolloutChanges(t.TypedDict):
     reverted: list[str]
 
 
-def _errors(run: Run, variable: Result) -> dict[str, str]:
+def _errors(run: Run, variable: Variable[TaskResult]) -> dict[str, str]:
     results = run.results.by_member(variable).items()
     return {name: str(result.get("msg")).rstrip(".") for name, result in results if result and result.get("failed")}
 
@@ -65,11 +57,11 @@ def _has_only_lost_the_lock(run: Run) -> bool:
 
 
 def rollout_changes(run: Run) -> RolloutChanges:
-    upgrade, plan = run.result(Result.RESTART_UPGRADE), run.result(Result.RESTART_ORDERED)
+    upgrade, plan = run.find_result(Result.RESTART_UPGRADE), run.result(Result.RESTART_ORDERED)
     scope = run.result(Result.RESTART_SCOPE)
     changes: RolloutChanges = {"begun": [], "finished": ["settings"], "reverted": ["settings"]}
     # These members can be reverted, which must not coincide with a self-repair even if the lock is lost.
-    if plan["changed_members"] or scope["frozen"]:
+    if plan["changed_members"] or scope["frozen"] or chain_file.find_plan(run):
         changes["begun"].append("settings")
     if upgrade and upgrade["due"]:
         changes["begun"].append("binary")
@@ -77,7 +69,7 @@ def rollout_changes(run: Run) -> RolloutChanges:
             changes["reverted"].append("binary")
     if upgrade and {*upgrade["due"], *upgrade["upgraded"]} == set(run.names):
         changes["finished"].append("binary")
-    clients = run.result(Result.RESTART_CLIENT_UPGRADE)
+    clients = run.find_result(Result.RESTART_CLIENT_UPGRADE)
     if clients and clients["due"]:
         changes["begun"].append("client")
         if not set(client_upgrade.list_upgraded(run)) & set(clients["due"]):
@@ -95,26 +87,30 @@ def plan_revert(run: Run) -> Revert:
     Members that were written together had stopped the chain with their previous settings, so they keep the new ones.
     """
     if _has_only_lost_the_lock(run):
-        return {"error": rollout_error(run), "order": [], "clients": {}}
-    plan, written = run.result(Result.RESTART_ORDERED), run.results.parts(Result.NODE_CONFIG_WRITTEN, "modes")
+        return {"error": rollout_error(run), "order": [], "clients": {}, "chains": {}}
+    plan = run.result(Result.RESTART_ORDERED)
+    written = run.results.parts(Result.NODE_CONFIG_WRITTEN, lambda each: each["modes"])
     changed = {*plan["changed_members"], *run.result(Result.RESTART_SCOPE)["frozen"]} - set(plan["written_first"])
-    order = [name for name in reversed(plan["order"]) if name in changed and written[name]]
+    order = [name for name in reversed(plan["order"]) if name in changed and name in written]
     # A client that cannot lead would stall the chain at the next failover, on any member that has it.
     previous = client_upgrade.list_previous_binaries(run) if _errors(run, Result.RESTART_LED) else {}
     clients = {name: binary["sha256"] for name, binary in previous.items()}
-    return {"error": rollout_error(run), "order": order, "clients": clients}
+    # New rules reach all members or none. A previous binary may ignore those that stay.
+    revertible = chain_file.list_revertible(run)
+    chains = {name: revertible[name] for name in reversed(plan["order"]) if name in revertible}
+    keeping = set(chain_file.list_updated(run)) - set(chains)
+    clients = {name: sha256 for name, sha256 in clients.items() if name not in keeping}
+    return {"error": rollout_error(run), "order": order, "clients": clients, "chains": chains}
 
 
 def report_revert(run: Run) -> None:
     """Raise HaError with the first error, the changes that were being applied, and what the revert has achieved."""
-    revert, states = (
-        run.result(Result.RESTART_REVERT),
-        (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {},
-    )
+    revert = run.result(Result.RESTART_REVERT)
+    states = run.part(Result.NODE_CONFIG_CHECKED, lambda each: each["states"]) or {}
     lines, failed = [f"{revert['error']}."], _errors(run, Result.RESTART_RESTORED)
     changed = revert["order"] or run.result(Result.RESTART_ORDERED)["changed_members"]
     changes = list(dict.fromkeys(change for name in changed if name in states for change in states[name]["changes"]))
-    if run.result(Result.RESTART_UPGRADE):  # polling follows the binary
+    if run.find_result(Result.RESTART_UPGRADE):  # polling follows the binary
         changes = [change for change in changes if not change.startswith(DA_POLLING)]
     if changes and not _has_only_lost_the_lock(run):
         lines.append(f"Check these changes in the inventory: {'; '.join(changes)}.")
@@ -129,6 +125,7 @@ def report_revert(run: Run) -> None:
     if _errors(run, Result.RESTART_LED) and earlier and changed:
         lines.append(f"{', '.join(earlier)} had these settings before this run, and may be unable to lead.")
     lines += _describe_reverted_clients(run, failed)
+    lines += chain_file.describe_failure(run)
     raise HaError("\n".join([*lines, *describe_undo(run), *client_upgrade.describe_undo(run)]))
 
 

@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""What a failed upgrade can leave in the way of a rollback: unequal binaries, and an orphaned block on its target."""
+"""What can be in the way of a rollback: unequal binaries, a fork, and an orphaned block on its target."""
 
 from __future__ import annotations
 
@@ -10,7 +10,9 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._types.status import Status
 from .._findings.typed_command import typed_command
+from .._health.forks import advise_on_fork, read_histories
 from .._health.in_sync import rebuild_command
+from .._run.registered import Result
 from .._run.run import Run
 
 
@@ -42,21 +44,36 @@ def describe_unequal_binaries(run: Run, members: Mapping[str, Status]) -> str | 
     )
 
 
-def describe_orphan(sequencer: str, members: Mapping[str, Status]) -> str | None:
-    history = members[sequencer]["history"] if sequencer in members else None
-    if not history or not history["forks"]:
+def describe_orphan(run: Run, sequencer: str, members: Mapping[str, Status]) -> str | None:
+    heights = ", ".join(map(str, read_histories(run, members).list_orphaned(sequencer)))
+    if not heights:
         return None
-    heights = ", ".join(str(fork["height"]) for fork in history["forks"])
     return f"{sequencer} has an orphaned block at height {heights}, which the single sequencer serves to full nodes."
 
 
-def describe_avoidable_orphan(sequencer: str, members: Mapping[str, Status]) -> str | None:
-    """Return the orphaned block with its remedy, if another member has none."""
-    intact = [name for name, status in members.items() if status["history"] and not status["history"]["forks"]]
-    orphan = describe_orphan(sequencer, members)
-    if not orphan or not intact:
+def describe_avoidable_orphan(run: Run, sequencer: str, members: Mapping[str, Status]) -> str | None:
+    """Return the orphaned block with its remedy."""
+    orphan = describe_orphan(run, sequencer, members)
+    if not orphan:
         return None
     return (
         f"{orphan} To keep it as the target, run {rebuild_command(sequencer, members[sequencer])} first. See "
         "docs/troubleshoot/fork.md#orphaned-block."
     )
+
+
+def describe_unresolved_fork(run: Run) -> str | None:
+    """Return a fork with its remedy. Leaving a member out of the rollback does not resolve it."""
+    statuses = run.results.statuses(Result.ROLLBACK_STATUS)
+    fork = read_histories(run, statuses).fork
+    return f"{fork.message} {advise_on_fork(run, fork, statuses).text}." if fork else None
+
+
+def warn_of_fork(run: Run) -> str | None:
+    """Return what a forced rollback does to a fork."""
+    fork = read_histories(run, run.results.statuses(Result.ROLLBACK_STATUS)).fork
+    if not fork:
+        return None
+    if run.sequencer in fork.losers:
+        return f"WARNING: {fork.message} This rollback ABANDONS that history, because {run.sequencer} does not have it."
+    return f"WARNING: {fork.message} This rollback continues the history of {run.sequencer}."

@@ -7,7 +7,8 @@
 from __future__ import annotations
 
 from .._findings.typed_command import typed_command
-from .._run.registered import Result
+from .._run.module_results import RotationResult
+from .._run.registered import Result, Variable
 from .._run.run import Run
 
 _ROTATE_PASSPHRASE = typed_command("rotate", evnode_new_passphrase_file="FILE")
@@ -16,7 +17,7 @@ _ROTATE_JWT = typed_command("rotate", evnode_new_jwt_secret_file="FILE")
 
 def passphrase_rotation_hosts(run: Run) -> list[str]:
     """Return the hosts that do not use the new passphrase yet."""
-    return [name for name, changes in run.results.parts(Result.ROTATE_PASSPHRASE_CHECK, "changes").items() if changes]
+    return list(run.results.parts(Result.ROTATE_PASSPHRASE_CHECK, lambda each: each["changes"]))
 
 
 def jwt_rotation_order(run: Run) -> list[str]:
@@ -24,14 +25,14 @@ def jwt_rotation_order(run: Run) -> list[str]:
 
     Members without a Raft role come first, because an interrupted rotation may have broken them. The leader is last.
     """
-    statuses = run.results.parts(Result.ROTATE_STATUS, "status")
-    pending = [name for name, changes in run.results.parts(Result.ROTATE_JWT_CHECK, "changes").items() if changes]
-    return sorted(pending, key=lambda name: (None, False, True).index(statuses[name].get("leader")))
+    leads = {name: status["leader"] for name, status in run.results.statuses(Result.ROTATE_STATUS).items()}
+    pending = run.results.parts(Result.ROTATE_JWT_CHECK, lambda each: each["changes"])
+    return sorted(pending, key=lambda name: (None, False, True).index(leads.get(name)))
 
 
-def secret_warnings(run: Run, reading: Result) -> list[str]:
+def secret_warnings(run: Run, variable: Variable[RotationResult]) -> list[str]:
     """Return a warning if the members' passphrases differ, and one if their JWT secrets do."""
-    checksums = {name: read for name, read in run.results.parts(reading, "checksums").items() if read}
+    checksums = run.results.parts(variable, lambda each: each["checksums"])
     if not checksums:
         return []
     reference = run.sequencer if run.sequencer in checksums else next(iter(checksums))
@@ -39,7 +40,7 @@ def secret_warnings(run: Run, reading: Result) -> list[str]:
     def list_differing(secret: str) -> str:
         return ", ".join(name for name, read in checksums.items() if read[secret] != checksums[reference][secret])
 
-    interrupted = ", ".join(name for name, is_so in run.results.parts(reading, "interrupted").items() if is_so)
+    interrupted = ", ".join(run.results.parts(variable, lambda each: each["interrupted"]))
     warnings = []
     if differing := list_differing("passphrase"):
         warnings.append(
@@ -61,6 +62,7 @@ def secret_warnings(run: Run, reading: Result) -> list[str]:
 
 def is_rotation_reverted(run: Run) -> bool:
     """Return whether a failed rotation has left every member with the same work as before it."""
-    remaining = run.results.parts(Result.ROTATE_RECHECKED, "changes")
+    remaining = run.results.parts(Result.ROTATE_RECHECKED, lambda each: each["changes"])
     checks = (Result.ROTATE_PASSPHRASE_CHECK, Result.ROTATE_JWT_CHECK)
-    return any(remaining.values()) and any(remaining == run.results.parts(check, "changes") for check in checks)
+    before = [run.results.parts(check, lambda each: each["changes"]) for check in checks]
+    return bool(remaining) and remaining in before

@@ -8,27 +8,35 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._member.successor_rule import SuccessorRule
+from ...module_utils._election.successor_rule import SuccessorRule
 from ...module_utils._node.pending_limit import MANUAL
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.status import Status
+from .._health.clocks import find_late_clocks
 from .._health.da import inclusion_lag_s
+from .._health.next_start import find_restart_obstacles
 from .._health.pending_limit import describe_pause, find_publishing_problem
 from .._health.reach import build_successor_rule
-from .._run.registered import Result
+from .._run.module_results import NodeStatusInfo
+from .._run.registered import Result, Variable
 from .._run.run import Run
 from .._run.running_nodes import find_leaders
+from .stop_gate import require_reliable_quorum
 
 
-def read_rule(run: Run, leader: str, in_sync: Sequence[str], reading: Result) -> SuccessorRule:
-    return build_successor_rule(run.results.statuses(reading), leader, in_sync, run.chain["cluster"]["quorum"])
+def read_rule(run: Run, leader: str, in_sync: Sequence[str], variable: Variable[NodeStatusInfo]) -> SuccessorRule:
+    return build_successor_rule(run.results.statuses(variable), leader, in_sync, run.chain["cluster"]["quorum"])
 
 
 def rank_successors(rule: SuccessorRule, names: Sequence[str], statuses: Mapping[str, Status]) -> list[str]:
     """Return the best one first. A leader does not read the DA layer, so it never makes up for an inclusion lag."""
-    return sorted(
-        names, key=lambda name: (rule.rank(name), _cannot_publish(name, statuses), inclusion_lag_s(statuses.get(name)))
-    )
+    unfit = {*find_restart_obstacles(statuses), *find_late_clocks(statuses, rule.leader)}
+    unfit |= {name for name, status in statuses.items() if status.get("flush_s")}
+
+    def rank(name: str) -> tuple[object, ...]:
+        return name in unfit, rule.rank(name), _cannot_publish(name, statuses), inclusion_lag_s(statuses.get(name))
+
+    return sorted(names, key=rank)
 
 
 def _cannot_publish(name: str, statuses: Mapping[str, Status]) -> bool:
@@ -36,12 +44,13 @@ def _cannot_publish(name: str, statuses: Mapping[str, Status]) -> bool:
 
 
 def choose_successor(run: Run, member: str, in_sync: Sequence[str]) -> str:
-    """Return who takes over if ``member`` leads at its stop. Raises HaError if it leads, and no successor is safe."""
+    """Return who takes over if ``member`` leads at its stop. Raises HaError if the cluster cannot spare it."""
     rule = read_rule(run, member, in_sync, Result.VERIFICATION_REFERENCE)
     successor = rank_successors(rule, rule.followers, run.results.statuses(Result.VERIFICATION_REFERENCE))[0]
     if member in find_leaders(run.results.statuses(Result.VERIFICATION_CURRENT)):
         require_quorum(rule, successor)
         refuse_futile_transfer(run, member, successor)
+    require_reliable_quorum(run, member, in_sync)
     return successor
 
 

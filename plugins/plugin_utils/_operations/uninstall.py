@@ -8,7 +8,7 @@ from __future__ import annotations
 import typing as t
 
 from ...module_utils._adopt.record import RETURNED
-from ...module_utils._member.client_proxy import HEALTH_PATH
+from ...module_utils._proxy.client_proxy import HEALTH_PATH
 from ...module_utils._system.errors import HaError
 from ...module_utils._system.paths import STATE_DIR
 from ...module_utils._types.mode import Mode
@@ -16,15 +16,9 @@ from ...module_utils._types.profile import Profile
 from .._clients.hosts import is_installed
 from .._config.desired import carried_overrides
 from .._findings.typed_command import typed_command
-from .._preflight.sequencer_problems import (
-    UNIT_CHANGED,
-    UNIT_INACTIVE,
-    UNIT_MISSING,
-    UNIT_NOT_LOADED,
-    YAML_MISSING,
-    YAML_UNREADABLE,
-    findings_of,
-)
+from .._preflight.sequencer_home import YAML_MISSING, YAML_UNREADABLE
+from .._preflight.sequencer_problems import findings_of
+from .._preflight.sequencer_unit import UNIT_CHANGED, UNIT_INACTIVE, UNIT_MISSING, UNIT_NOT_LOADED
 from .._run.registered import Result
 from .._run.run import Run
 
@@ -124,11 +118,12 @@ def _find_dependency(run: Run) -> str | None:
 
 
 def _describe_loss(run: Run) -> list[str]:
-    installed = run.results.parts(Result.DISCOVERY_SELF, "installed").get(run.sequencer) or {}
+    installed = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["installed"]).get(run.sequencer)
     lines = [f"Uninstall the collection from {', '.join(run.names)}. The sequencer on {run.sequencer} keeps running."]
-    if port := installed.get("watch_port"):
-        lines.append(f"/leader and /metrics on port {port} will disappear. Load balancers must no longer check them.")
-    if port and installed.get("client_proxy"):
+    if not installed or not (port := installed.get("watch_port")):
+        return lines
+    lines.append(f"/leader and /metrics on port {port} will disappear. Load balancers must no longer check them.")
+    if installed.get("client_proxy"):
         lines.append(
             f"So will the proxy, with {HEALTH_PATH} and its own port (by default {port + 1}). Open client connections "
             f"are reset once, and only {run.sequencer} serves clients afterwards."

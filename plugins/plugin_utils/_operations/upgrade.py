@@ -13,29 +13,15 @@ from ...module_utils._system.trusted_path import TrustedPath
 from ...module_utils._types.upgrade import Binaries
 from .._config.da_polling import has_new_binary
 from .._findings.typed_command import is_literal, typed_command
+from .._run.decision_results import UpgradePlan
 from .._run.registered import Result
 from .._run.run import Run
 from .._run.running_nodes import find_leaders
 from .._run.vault import Verbatim
 
 
-class UpgradePlan(t.TypedDict):
-    """``due``: the members that get the binary in this run. ``upgraded``: those that have it already.
-
-    ``completes``: all members have it afterwards, and some still keep a previous one. ``can_poll``: None if unknown.
-    ``has_run``: the cluster has run it before. ``needs_canary``: a follower leads with it before the leader gets it.
-    """
-
-    due: t.Sequence[str]
-    upgraded: t.Sequence[str]
-    completes: bool
-    can_poll: bool | None
-    has_run: bool
-    needs_canary: bool
-
-
 def _read_binaries(run: Run) -> dict[str, Binaries]:
-    return {name: found for name, found in run.results.parts(Result.RESTART_COMPARED, "binaries").items() if found}
+    return run.results.parts(Result.RESTART_COMPARED, lambda each: each["binaries"])
 
 
 def binary_test_host(run: Run) -> str:
@@ -53,8 +39,8 @@ def plan_upgrade(run: Run) -> Verbatim[UpgradePlan]:
     polls = next((found["can_poll"] for found in binaries.values() if found["can_poll"] is not None), None)
     if polls is None and run.values.get("file"):
         polls = can_poll(t.cast(TrustedPath, run.values["file"]))  # the operator's own file
-    has_run = any(run.results.parts(Result.PREFLIGHT_BINARY_HISTORY, "has_run").values())
-    is_blind = any(run.results.parts(Result.RESTART_COMPARED, "is_guard_blind").values())
+    has_run = bool(run.results.parts(Result.RESTART_BINARY_HISTORY, lambda each: each["has_run"]))
+    is_blind = bool(run.results.parts(Result.RESTART_COMPARED, lambda each: each["is_guard_blind"]))
     return {
         "due": due,
         "upgraded": upgraded,

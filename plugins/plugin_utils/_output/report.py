@@ -171,8 +171,8 @@ def report(
     checked = [results for results in (preflight, verified) if results]
     has_failed = any(stage.failed for stage in stages.all)
     closing: RunSummary = decisions.get("health") or {"lines": [], "failure": ""}
-    readings = (closing, verified, decisions.get("rollback_outcome"))
-    asked_last = next((reading["members"] for reading in readings if reading and reading.get("members")), [])
+    sources = (closing, verified, decisions.get("rollback_outcome"))
+    asked_last = next((source["members"] for source in sources if source and source.get("members")), [])
     profile = t.cast(Profile | None, chain["sequencer"] or None)
     has_changed = any(stage.changed for stage in stages.all)
     data: Report = {

@@ -22,7 +22,7 @@ if t.TYPE_CHECKING:
     from ansible.executor.task_result import TaskResult as RawResult
     from ansible.playbook.task import Task
 
-    from ...module_utils._member.election import TransferTimes
+    from ...module_utils._types.transfer import TransferTimes
 
 
 # Ansible's error for a task that needs discovery after it was skipped.
@@ -64,7 +64,8 @@ class TaskResult(t.NamedTuple):
     @property
     def message(self) -> str:
         """The message of the module, without the text that Ansible puts around it for a loop."""
-        items = [item for item in self.data.get("results") or [] if isinstance(item, dict) and item.get("failed")]
+        # Ansible removes "failed" from the items that it passes to a callback.
+        items = [item for item in self.data.get("results") or [] if isinstance(item, dict) and "exception" in item]
         texts = [item.get("msg") for item in items] or [self.data.get("msg") or self.data.get("censored")]
         message = "\n".join("\n".join(map(str, text)) if isinstance(text, list) else str(text) for text in texts)
         if _NOT_READ in message:
@@ -161,5 +162,5 @@ class Stages:
         stage.ran = True
         if not ignored:
             hosts = stage.failed.setdefault(result.message, [])
-            if not result.task.run_once and result.host != "localhost":
+            if not (result.task.run_once or result.task.vars.get("stage_hides_hosts") or result.host == "localhost"):
                 hosts.append(result.host)

@@ -12,7 +12,7 @@ from ...module_utils._node.flags import mask_settings
 from ...module_utils._system.errors import HaError
 from ...module_utils._types.host_facts import ClientData, HostFacts
 from ...module_utils._types.mode import Mode
-from .._clients.hosts import wants_peers
+from .._clients.hosts import precedes_cutover
 from .._clients.path import describe_routing
 from .._clients.peers import will_be_peered
 from .._clients.proxy import plan_proxy
@@ -20,21 +20,23 @@ from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import max_rtt_ms, timings
 from .._findings.typed_command import is_job, typed_command
 from .._health.remedies import advise_on_rebuild
-from .._preflight.client import client_unit, clients
+from .._preflight.client import clients
 from .._preflight.evidence import inspected_hosts, rtt_measurements
 from .._preflight.sequencer_problems import findings_of
 from .._run.chain import Statistics
+from .._run.client_unit import find_copied_unit
+from .._run.installed import KEPT_SETTINGS
 from .._run.maintenance import in_maintenance
 from .._run.members import hosts_from, list_needing_rebuild
 from .._run.prerequisites import maintenance_error
 from .._run.registered import Result
 from .._run.rules import RULES
 from .._run.run import Run
-from .._run.running_nodes import settings_of
 from .._run.specs import specs
 from .._run.vault import Verbatim
 from .cluster_changes import find_changed_settings
 from .copy_stop import plan_seed_stop
+from .execution_clients import describe_execution_clients
 from .fingerprints import CLUSTER_STATES, current_fingerprint, find_mismatch, read_choices
 from .footprint import read_footprint
 from .plan import Plan, PlanInputs, build_plan, shorten
@@ -78,7 +80,7 @@ def plan_run(run: Run) -> PlanResult:
     facts = inspected_hosts(run)
     host, source = facts.get(run.sequencer), facts.get(chain["seed_from"])
     overrides = run.settings.get("evnode_config_overrides")
-    client = host["client"] if host and client_unit(run) else None
+    client = host["client"] if host and find_copied_unit(run) else None
     copied: list[HostFacts | ClientData] = [source] if source else []
     if client and source and source["client"]:
         copied.append(source["client"])
@@ -86,6 +88,8 @@ def plan_run(run: Run) -> PlanResult:
     options: PlanInputs = {
         "state": chain["state"],
         "joining": chain["joining"],
+        "taken_out": list(chain["removals"]["members"] if chain["removals"] else ()),
+        "link_reasons": {name: why for name, each in facts.items() if (why := each.get("store_link_reason"))},
         "hosts_without_config": chain["hosts_without_config"],
         "waiting": [name for name, profile in run.profiles.items() if profile["mode"] not in (Mode.RAFT, Mode.LOST)],
         "membership_differences": chain["membership_differences"],
@@ -98,7 +102,7 @@ def plan_run(run: Run) -> PlanResult:
         "routing": describe_routing(run, clients(run).hosts),
         "has_proxy": plan_proxy(run).spec is not None,
         "is_peered": will_be_peered(run),
-        "self_repair_advice": _advise_on_self_repair(run, facts),
+        "execution_client": describe_execution_clients(run),
         "footprint": read_footprint(run),
         "wiped": run.settings.get("evnode_wiped"),
         "seed": chain["seed"],
@@ -109,6 +113,7 @@ def plan_run(run: Run) -> PlanResult:
         "raft_log": estimate_raft_log(sequencer, overrides, trailing_logs),
         "store_bytes": host["store_bytes"] if host else None,
         "client_bytes": client.get("bytes") if client else None,
+        "copies_client": not chain["client_copy_problem"],
         "seed_from": chain["seed_from"],
         "checkpoint_bytes": sum(int(part.get("checkpoint_bytes") or 0) for part in copied),
         "changing_bytes": sum(int(part.get("changing_bytes") or 0) for part in copied),
@@ -117,6 +122,8 @@ def plan_run(run: Run) -> PlanResult:
         "choices": read_choices(run, chain["seed"]),
     }
     migration_plan = build_plan(sequencer, members, options)._replace(fingerprint=current_fingerprint(run))
+    full_nodes = run.results.parts(Result.FULL_NODES_INSPECTED, lambda each: each["lines"]).values()
+    migration_plan = migration_plan.with_steps([line for lines in full_nodes for line in lines])
     approved = _approved_plan(run)
     pauses: dict[str, DowntimeRange] = {
         way: {"low": pause.low, "high": pause.high} for way, pause in migration_plan.pauses.items()
@@ -161,7 +168,7 @@ def _require_approval(run: Run) -> None:
     elif chain["state"] == "replace":
         changes.insert(0, f"the host of {', '.join(chain['joining'])}")
     summary = f" It changes {', '.join(changes)}." if changes else ""
-    has_started = (run.result(Result.RAFT_BOOTSTRAP_RECOVERY) or {}).get("start")
+    has_started = run.part(Result.RECOVERY_PLAN, lambda each: each["start"])
     outcome = "Only stopped members were started" if has_started else "Nothing was changed"
     remedy = (
         f"Review it with {typed_command('plan')} and without evnode_approved_plan, then approve the new fingerprint"
@@ -177,29 +184,6 @@ def _require_approval(run: Run) -> None:
     )
 
 
-def _advise_on_self_repair(run: Run, facts: t.Mapping[str, HostFacts]) -> str:
-    """Suggest evnode_execution_service if self-repair would otherwise leave an abandoned block in a reth."""
-    has_forced_inclusion = settings_of(run.sequencer_profile).get("da.forced_inclusion_namespace")
-    if (
-        not run.settings.get("evnode_self_repair")
-        or has_forced_inclusion
-        or run.settings.get("evnode_execution_service")
-    ):
-        return ""
-    # Without the setting, self-repair finds a managed client in the record of its peers.
-    units = {
-        name: reth["unit"]
-        for name, host in facts.items()
-        if (reth := host.get("reth")) and not (reth["is_managed"] and wants_peers(run))
-    }
-    if not units:
-        return ""
-    return (
-        f"does not touch reth on {', '.join(units)}, so a failover can leave an abandoned block there until you remove "
-        f"it. To let self-repair do that, set evnode_execution_service: {next(iter(units.values()))}"
-    )
-
-
 def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str], list[str]]:
     """Return the whole plan and the lines to print: only the headline in a run that continues to apply the plan."""
     steps = [step for step in migration_plan.steps if step not in migration_plan.headline]
@@ -212,8 +196,8 @@ def _plan_lines(run: Run, migration_plan: Plan, settings: str) -> tuple[list[str
     text = format_plan(headline, rows, steps, failures)
     if run.tags.selects_all and not run.variable("ansible_check_mode"):
         return text, wrap_sentences(headline)
-    states = (run.result(Result.NODE_CONFIG_CHECKED) or {}).get("states") or {}
-    has_work = changes or any(state["changes"] or state["drift"] for state in states.values())
+    states = run.part(Result.NODE_CONFIG_CHECKED, lambda each: each["states"]) or {}
+    has_work = changes or migration_plan.rows or any(state["changes"] or state["drift"] for state in states.values())
     if run.chain["state"] == "cluster" and not has_work:
         return text, text
     needs_approval = migration_plan.pauses or changes or run.chain["state"] == "replace"
@@ -232,8 +216,8 @@ def _chosen_settings(run: Run) -> str:
     chosen = []
     for name in (name for name, rules in RULES.items() if rules.listed):
         value = run.settings.get(name)
-        # An unset watch port follows from other settings.
-        if value == specs()[name].get("default") or (name == "evnode_watch_port" and run.settings.is_unset(name)):
+        # An unset value follows from other settings, or from what is installed.
+        if value == specs()[name].get("default") or (name in KEPT_SETTINGS and run.settings.is_unset(name)):
             continue
         if isinstance(value, dict):
             chosen.append(f"{name} ({', '.join(map(str, value))})")
@@ -265,8 +249,20 @@ def check_start(run: Run) -> None:
         for member in list_needing_rebuild(hosts_from(run.profiles)):
             if member not in chain["down"]:
                 raise HaError(f"{member} has no Raft log. Nothing was changed. {advise_on_rebuild(run, member)}")
+    _refuse_skipped_proxy(run)
     if _is_bound_by_approval(run):
         _require_approval(run)
+
+
+def _refuse_skipped_proxy(run: Run) -> None:
+    tags = run.tags
+    cuts_over = (tags.selects_all or "cutover" in tags.selected) and "cutover" not in tags.skipped
+    if cuts_over and "clients" in tags.skipped and precedes_cutover(run) and run.settings.get("evnode_client_proxy"):
+        raise HaError(
+            "A cutover without the stage clients would leave clients without a route to the leader. Remove "
+            "--skip-tags clients, or set evnode_client_proxy: false if your load balancer follows the leader. "
+            "Nothing was changed."
+        )
 
 
 def _is_bound_by_approval(run: Run) -> bool:

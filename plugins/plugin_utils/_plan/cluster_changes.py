@@ -19,11 +19,12 @@ from ...module_utils._types.config import OnDisk
 from ...module_utils._types.installed import InstalledSettings
 from .._clients.hosts import is_installed, read_hosts, wants_peers
 from .._clients.proxy import plan_proxy
+from .._clients.rpc_port import find_installed, find_wanted
 from .._config.changes import config_states
 from .._config.desired import Applied, Inputs
 from .._config.snapshot import VARIABLE, Snapshot, as_texts, differing_keys, one_line
-from .._config.sources import cluster_readings, inventory_inputs
-from .._run.installed import KEPT_SETTINGS
+from .._config.sources import cluster_configs, inventory_inputs
+from .._run.installed import FEATURES, KEPT_SETTINGS
 from .._run.registered import Result
 from .._run.run import Run
 
@@ -33,12 +34,21 @@ def describe_setting(name: str, value: object) -> str:
 
 
 def find_changed_settings(run: Run) -> list[str]:
-    """Return the name of each changed setting, with its new value unless that could be a secret."""
-    readings = _available_readings(run)
-    reported = run.results.parts(Result.DISCOVERY_SELF, "installed")
-    installed = {name: reported[name] for name in readings if reported[name]}
+    """Return the name of each setting that the run changes, with its new value unless that could be a secret."""
+    return [] if run.settings.are_held else _compare_with_members(run)
+
+
+def find_held_settings(run: Run) -> list[str]:
+    """Return the changed settings that the run does not apply, because the inventory has an unknown one."""
+    return _compare_with_members(run) if run.settings.are_held else []
+
+
+def _compare_with_members(run: Run) -> list[str]:
+    configs = _available_configs(run)
+    reported = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["installed"])
+    installed = {name: reported[name] for name in configs if name in reported}
     changes = {key for keys in _changed_inputs(run).values() for key in keys}
-    changes.update(_unrecorded_changes(run, readings))
+    changes.update(_unrecorded_changes(run, configs))
     if installed:
         changes.update(_service_changes(run, installed), _proxy_changes(run, installed.values()), _peering_changes(run))
     return sorted(changes)
@@ -60,14 +70,14 @@ def find_settings_left_to_restart(run: Run) -> set[str]:
     }
 
 
-def _available_readings(run: Run) -> dict[str, OnDisk]:
-    return {name: on_disk for name, on_disk in cluster_readings(run).items() if name not in run.chain["down"]}
+def _available_configs(run: Run) -> dict[str, OnDisk]:
+    return {name: on_disk for name, on_disk in cluster_configs(run).items() if name not in run.chain["down"]}
 
 
 def _changed_inputs(run: Run) -> dict[str, list[str]]:
     """Return the changed node settings of each member that has a record of the applied ones."""
     changed = {}
-    for name, on_disk in _available_readings(run).items():
+    for name, on_disk in _available_configs(run).items():
         if applied := Applied.of(on_disk):
             changed[name] = differing_keys(_values_of(applied.inputs), _values_of(inventory_inputs(run, name)))
             # Only the action restart turns polling on.
@@ -86,9 +96,9 @@ def _values_of(inputs: Inputs) -> dict[str, str]:
     return {one_line(key): value for key, value in values.items()}
 
 
-def _unrecorded_changes(run: Run, readings: Mapping[str, OnDisk]) -> Iterator[str]:
+def _unrecorded_changes(run: Run, configs: Mapping[str, OnDisk]) -> Iterator[str]:
     """Early versions kept no record, so the members' files stand in for one."""
-    if not readings or any(map(Applied.of, readings.values())):
+    if not configs or any(map(Applied.of, configs.values())):
         return
     if any(state["changes"] for state in config_states(run, is_invalid=False).values()):
         yield "the node configuration"
@@ -99,21 +109,21 @@ def _service_changes(run: Run, installed: Mapping[str, InstalledSettings]) -> It
     finished = [name for name, profile in run.profiles.items() if profile["final"]]
     members = {name: each for name, each in installed.items() if name in finished and each["has_services"]}
     yield from _compare(run, "evnode_watch_port", [each["watch_port"] for each in members.values()])
-    readings = cluster_readings(run)
-    repairing = [each["self_repair"] for name, each in members.items() if not _has_forced_inclusion(readings[name])]
+    configs = cluster_configs(run)
+    repairing = [each["self_repair"] for name, each in members.items() if not _has_forced_inclusion(configs[name])]
     yield from _compare(run, "evnode_self_repair", repairing)
     if run.settings.get("evnode_self_repair"):
         yield from _self_repair_changes(run, {name: each for name, each in members.items() if each["self_repair"]})
-    # Earlier versions installed the firewall after the services.
+    # Without the services, a missing firewall is part of an unfinished migration.
     if members or not run.settings.get("evnode_close_raft_ports"):
         yield from _compare(run, "evnode_close_raft_ports", [each["raft_firewall"] for each in installed.values()])
 
 
 def _self_repair_changes(run: Run, members: Mapping[str, InstalledSettings]) -> Iterator[str]:
     """Yield the settings that the installed self-repair acts on. Otherwise they apply only during a run."""
-    unit = str(run.settings.get("evnode_execution_service") or "").strip().removesuffix(".service")
+    unit = run.settings.get("evnode_execution_service")  # a unit that was only found is no change of the inventory
     units = {each["repair_client_unit"] for each in members.values()}
-    if units and unit not in units and run.sequencer_profile["execution"]:
+    if unit and units and unit not in units and run.sequencer_profile["execution"]:
         yield describe_setting("evnode_execution_service", unit)
     for name, each in members.items():
         if each["repair_intake_ports"] != (ports := run.settings.get("evnode_intake_ports", name)):
@@ -141,6 +151,8 @@ def _proxy_changes(run: Run, installed: Collection[InstalledSettings]) -> Iterat
     ports = sorted(proxy.spec["ports"]) if proxy.spec else None
     if ports and ports not in intercepted and not run.settings.is_unset("evnode_proxy_ports"):
         yield describe_setting("evnode_proxy_ports", ports)
+    if (rpc := find_wanted(run)) != find_installed(run):
+        yield describe_setting("evnode_rpc_port", rpc["port"] if rpc else 0)
     has_filters = [each["local_filters"] for each in installed]
     can_have_filters = proxy.spec["is_peered"] if proxy.spec else run.sequencer_profile["execution"]
     if can_have_filters or not run.settings.get("evnode_proxy_local_filters"):
@@ -162,7 +174,8 @@ def _compare(run: Run, setting: str, installed: Collection[bool | int | None]) -
     ``installed``: the members' values, None if no run can change one.
     """
     wanted, values = run.settings.get(setting), {value for value in installed if value is not None}
-    if not values or (setting in KEPT_SETTINGS and run.settings.is_unset(setting)):
+    is_new_default = setting in FEATURES and not run.settings.postpones_defaults
+    if not values or (setting in KEPT_SETTINGS and run.settings.is_unset(setting) and not is_new_default):
         return
     is_changed = wanted not in values if wanted else any(values)
     if is_changed:

@@ -36,7 +36,9 @@ def plan_seed_stop(run: Run) -> StopPolicy:
 
 
 def _plan_stop(run: Run, *, causes_downtime: bool) -> StopPolicy:
-    default = default_limit_s(has_client=any(find_client_unit(run, name) for name in run.names))
+    # A backup always includes the client's data.
+    is_left_out = run.chain["joining"] and run.chain["client_copy_problem"]
+    default = default_limit_s(has_client=not is_left_out and any(find_client_unit(run, name) for name in run.names))
     limit = _read_seconds(run, "evnode_copy_max_stop") or default
     if causes_downtime:
         # A limit that the inventory has raised for nightly backups is no consent to hours without blocks.

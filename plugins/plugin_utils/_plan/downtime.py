@@ -9,9 +9,10 @@ from __future__ import annotations
 import typing as t
 from collections.abc import Sequence
 
-from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
-from ...module_utils._member.election import TransferTimes, window_timeout_s
+from ...module_utils._election.election import window_timeout_s
+from ...module_utils._handover.settings import drain_timeout_s
 from ...module_utils._types.profile import Profile
+from ...module_utils._types.transfer import TransferTimes
 from .._run.run import Run
 from .._run.running_nodes import is_lazy
 
@@ -51,8 +52,10 @@ def expected_downtime(profile: Profile, takes: tuple[float, float], rtt_max_ms: 
 def expected_client_wait(profile: Profile, downtime: Downtime) -> Downtime:
     """Return for how long a handover closes the client ports: for the drain, and until it has seen the next block."""
     block = float(profile["block_time_s"] or 1.0)
-    drain = float(profile["scrape_interval_s"] or 1.0) + 2 * block
-    return Downtime(round(drain + downtime.low, 1), round(drain + block + downtime.high + _REOPEN_S, 1))
+    scrape = float(profile["scrape_interval_s"] or 1.0)
+    longest_drain = drain_timeout_s(block) if is_lazy(profile) else 3 * block
+    low = scrape + 2 * block + downtime.low
+    return Downtime(round(low, 1), round(scrape + longest_drain + downtime.high + _REOPEN_S, 1))
 
 
 # Seconds from the stop of a leader until another member leads, min and max, as measured on two cores.
@@ -65,24 +68,23 @@ def describe_expected_transfer(run: Run) -> str:
     downtime = expected_downtime(profile, _LEADER_CHANGE_S)
     low, high = expected_client_wait(profile, downtime)
     wait = Downtime(low, high + window_timeout_s(float(profile["block_time_s"] or 1.0)))
-    return _describe(run, downtime, wait, drains_proxy=True)
+    return _describe(run, downtime, wait)
 
 
 def describe_expected(run: Run, takes: Sequence[float]) -> str:
     """Return sentences with the downtime and the clients' wait to expect of a handover."""
     profile = run.sequencer_profile
     downtime = expected_downtime(profile, (takes[0], takes[1]))
-    drains_proxy = profile["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S
-    return _describe(run, downtime, expected_client_wait(profile, downtime), drains_proxy=drains_proxy)
+    return _describe(run, downtime, expected_client_wait(profile, downtime))
 
 
-def _describe(run: Run, downtime: Downtime, wait: Downtime, *, drains_proxy: bool) -> str:
+def _describe(run: Run, downtime: Downtime, wait: Downtime) -> str:
     profile, has_proxy = run.sequencer_profile, run.settings.get("evnode_client_proxy")
     sentence = f"Expected downtime: {downtime.low} to {downtime.high} s."
     clients = f"{'wait' if has_proxy else 'are refused'} for {wait.low:.0f} to {wait.high:.0f} s."
     if run.settings.get("evnode_intake_ports") or profile["client_ports"]:
         return f"{sentence} Clients {clients}"
-    if not (has_proxy and drains_proxy):
+    if not has_proxy:
         return sentence
     # Whether the execution clients are peers is decided on the leader, right before the drain.
     return f"{sentence} {'If their ports are drained, clients' if profile['execution'] else 'Clients'} {clients}"

@@ -30,7 +30,7 @@ CLUSTER_STATES = ("committed", "cluster", "regroup", "replace")
 _PARTS = ("chain", "members", "operation", "settings")
 _CHANGES = "changes"
 # If they are unset, these follow from what is installed.
-_OPTIONAL_SETTINGS = (*KEPT_SETTINGS, "evnode_proxy_ports", "evnode_execution_peering")
+_OPTIONAL_SETTINGS = (*KEPT_SETTINGS, "evnode_proxy_ports", "evnode_rpc_port")
 _MEMBER_SETTINGS = (
     "evnode_close_raft_ports",
     "evnode_config_overrides",
@@ -89,9 +89,6 @@ def _find_cluster_mismatch(run: Run, approved: str) -> Mismatch | None:
         parts = [part for part in parts if part != "operation"]
         if not changes or _approves_missing_proxy(run, approved, changes):
             return None
-    # Up to version 1.3.0, every plan had the fingerprint of a migration.
-    elif (state == "regroup" or not changes) and not _compare_with_migration(run, approved, state, run.chain["seed"]):
-        return None
     return Mismatch(parts, changes) if parts else None
 
 
@@ -141,12 +138,14 @@ def read_choices(run: Run, seed: str) -> Choices:
 
 
 def _proxy_choices(run: Run) -> dict[str, object]:
-    """Nothing for a feature that is off, so that the fingerprints of earlier releases stay valid."""
+    """Return the proxy's settings. They have no effect without the proxy."""
     if not run.settings.get("evnode_client_proxy"):
         return {}
     choices: dict[str, object] = {"proxy_ports": run.settings.get("evnode_proxy_ports")}
     if run.sequencer_profile["execution"] and run.settings.get("evnode_proxy_local_filters"):
         choices["local_filters"] = True
+    if port := run.settings.get("evnode_rpc_port"):
+        choices["rpc_port"] = [port, *run.balancers]
     return choices
 
 

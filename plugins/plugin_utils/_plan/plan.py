@@ -13,7 +13,7 @@ import re
 import typing as t
 from collections.abc import Mapping, Sequence
 
-from ...module_utils._member.drain import MAX_HANDOVER_INTERVAL_S
+from ...module_utils._member.store import NESTED, sibling_path
 from ...module_utils._node.flags import mask_arguments, mask_settings
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.copy_stop import SLOW_DISK_BYTES_PER_S, StopPolicy
@@ -34,7 +34,8 @@ from .downtime import (
     expected_client_wait,
     expected_downtime,
 )
-from .footprint import Footprint, describe_footprint
+from .footprint import Footprint, describe_footprint, describe_packages
+from .sync_estimate import copy_plan_command, estimate_follow_s, estimate_transfer_s, is_copy_much_faster
 
 
 class Choices(t.TypedDict, total=False):
@@ -58,12 +59,16 @@ class PlanInputs(FingerprintInputs):
 
     ``following``: the joiners that already follow the chain. ``new_clients``: the step that installs execution clients.
     ``store_bytes`` and ``client_bytes``: the sizes of the copied data, None if unknown or not copied.
+    ``copies_client``: whether a copy would include the execution client's data.
     ``checkpoint_bytes``: the disk space that a copy needs on its source. ``changing_bytes``: what has to be copied
     while the source is stopped. ``is_peered``: whether the execution clients pass transactions on to each other.
-    ``self_repair_advice``: a setting that self-repair lacks.
+    ``execution_client``: the clients' units, and what may restart them. ``link_reasons``: by host, why it cannot have a
+    store directory.
     """
 
     joining: Sequence[str]
+    taken_out: Sequence[str]
+    link_reasons: Mapping[str, str]
     hosts_without_config: Sequence[str]
     waiting: Sequence[str]
     membership_differences: Sequence[str]
@@ -72,7 +77,7 @@ class PlanInputs(FingerprintInputs):
     routing: str
     has_proxy: bool
     is_peered: bool
-    self_repair_advice: str
+    execution_client: str
     footprint: Footprint
     wiped: str
     seed: str
@@ -84,6 +89,7 @@ class PlanInputs(FingerprintInputs):
     raft_log: RaftLogEstimate
     store_bytes: int | None
     client_bytes: int | None
+    copies_client: bool
     checkpoint_bytes: int
     changing_bytes: int
     stop: StopPolicy | None
@@ -101,10 +107,6 @@ _MEMBER = ("name", "node_id", "address", "sequencer")
 _SEPARATOR = "."
 
 
-# Blocks per second that a real node fetched on two idle cores, and bytes per second in a network of 1 Gbit/s.
-_BLOCKS_PER_S, _NETWORK_BYTES_PER_S = 700.0, 110e6
-# From this duration on, ``auto`` copies instead of fetching all blocks.
-_COPY_THRESHOLD_S = 120.0
 _UNITS = (("days", 86400), ("h", 3600), ("min", 60), ("s", 1))
 # What causes the downtime, by key of ``Plan.pauses``.
 _DOWNTIME_CAUSES = {
@@ -136,6 +138,12 @@ class Plan(t.NamedTuple):
             for way, (low, high) in self.pauses.items()
         ]
         return lines + _lazy_note(self.pauses, self.idle_s)
+
+    def with_steps(self, steps: Sequence[str]) -> Plan:
+        """Return the plan with further steps at its end, which are numbered if the others are."""
+        if self.steps and self.steps[0].startswith("1. "):
+            steps = [f"{number}. {step}" for number, step in enumerate(steps, start=len(self.steps) + 1)]
+        return self._replace(steps=[*self.steps, *steps])
 
 
 def _lazy_note(pauses: Mapping[str, Downtime], idle_s: float) -> list[str]:
@@ -174,9 +182,7 @@ def build_plan(profile: Profile, members: Sequence[MemberFacts], options: PlanIn
 def _describe_client_wait(profile: Profile, options: PlanInputs, pauses: Mapping[str, Downtime]) -> list[str]:
     """Return what clients see of the handovers, if these close a port. The conditions are those of the module."""
     handovers = [pauses[way] for way in ("to the single sequencer", "to the cluster") if way in pauses]
-    drains_proxy = (
-        options["has_proxy"] and not options["is_peered"] and profile["longest_interval_s"] <= MAX_HANDOVER_INTERVAL_S
-    )
+    drains_proxy = options["has_proxy"] and not options["is_peered"]
     if not handovers or not (drains_proxy or options["choices"].get("intake_ports") or profile["client_ports"]):
         return []
     waits = [expected_client_wait(profile, downtime) for downtime in handovers]
@@ -189,34 +195,15 @@ def pruned_height(profile: Profile | None) -> int:
     return (profile["node"]["pruned_height"] if profile else None) or 0
 
 
-def chosen_seed(setting: str, profile: Profile | None, client_unit: str) -> Seed:
-    """Return ``follow`` or ``copy``, for ``auto`` the quicker one.
-
-    A short chain is fetched as quickly as it is copied, and without a stop. A joiner whose execution client is not
-    copied executes all blocks either way.
-    """
+def chosen_seed(setting: str, profile: Profile | None, *, copies_client: bool) -> Seed:
+    """Return ``follow`` or ``copy``, for ``auto`` the one that the plan recommends."""
     if setting != "auto":
         return "copy" if setting == "copy" else "follow"
     if profile is None:
         return "follow"
-    if pruned_height(profile):
+    if pruned_height(profile) or is_copy_much_faster(profile, copies_client=copies_client):
         return "copy"
-    executes_all = bool(profile["execution"]) and not client_unit
-    return "copy" if full_sync_s(profile) >= _COPY_THRESHOLD_S and not executes_all else "follow"
-
-
-def full_sync_s(profile: Profile) -> float:
-    """Return how long it takes at least to fetch all blocks, and to execute them as the sequencer does."""
-    node = profile["node"]
-    return float(node["height"] or 0) * max(1 / _BLOCKS_PER_S, float(node["work_s"] or 0))
-
-
-def _copy_s(profile: Profile, options: PlanInputs, joiners: int) -> float:
-    """Return how long a copy to all joiners takes, which share the source's network connection."""
-    size_each = float(options["store_bytes"] or 0) + float(options["client_bytes"] or 0)
-    rate = min(_NETWORK_BYTES_PER_S / max(joiners, 1), float(options["bandwidth"] or _NETWORK_BYTES_PER_S))
-    executes_all = profile["execution"] and options["client_bytes"] is None
-    return size_each / rate + (full_sync_s(profile) if executes_all else 0)
+    return "follow"
 
 
 def failures(members: Sequence[MemberFacts]) -> list[str]:
@@ -234,7 +221,8 @@ def failures(members: Sequence[MemberFacts]) -> list[str]:
 def fingerprint(profile: Profile, members: Sequence[MemberFacts], options: FingerprintInputs) -> str:
     """Return an identifier of a migration. It has a digest for each part, which shows where two plans differ."""
     parts: dict[str, object] = {name: {key: profile.get(key) for key in keys} for name, keys in _PARTS.items()}
-    parts["members"] = [{key: member.get(key) for key in _MEMBER} for member in members]
+    ordered = sorted(members, key=lambda member: (not member["sequencer"], member["name"]))
+    parts["members"] = [{key: member.get(key) for key in _MEMBER} for member in ordered]
     # Mask secrets: the fingerprint is printed, and a weak secret could be recovered from its digest by guessing.
     choices = mask_settings(options["choices"])
     flags = {name: mask_arguments(arguments) for name, arguments in (choices.get("application_flags") or {}).items()}
@@ -297,10 +285,7 @@ def accepted_transactions(profile: Profile, source: str, intake_ports: Sequence[
         )
     if profile["execution"]:
         return f"Pending transactions stay in the execution client on {source}, which keeps running."
-    return (
-        f"Pending transactions on {source} are lost when it stops. To drain them first, list the client ports in "
-        "evnode_intake_ports."
-    )
+    return f"Pending transactions on {source} are lost, because only the client proxy can drain a loopback port."
 
 
 def _sequencer_name(members: Sequence[MemberFacts]) -> str:
@@ -344,7 +329,8 @@ def _headline(members: Sequence[MemberFacts], options: PlanInputs, pauses: Mappi
 def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanInputs) -> list[list[str]]:
     state, source, joining = options["state"], _sequencer_name(members), options["joining"]
     if state in ("cluster", "committed"):
-        return []
+        packages = describe_packages(options["footprint"]["packages"])
+        return [["Packages", packages]] if packages else []
     hosts = {member["name"]: f"{member['name']} ({member['address']})" for member in members}
     rows = {
         "Sequencer" if state == "single" else "Members": ", ".join(
@@ -365,7 +351,7 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
         rows["Files"] = f"{files}; mode 0600, owner {profile['user']}{root_owns}"
         rows |= _sync_rows(profile, source, len(joining), options)
     rows |= describe_footprint(profile, options["footprint"], options["raft_port"])
-    rows["Self-repair"] = options["self_repair_advice"]
+    rows["Execution"] = options["execution_client"]
     if raft_log := options["raft_log"]:
         rows["Raft log"] = f"{options['raft_dir']}, about {size(raft_log.size_bytes)} for {raft_log.blocks} blocks"
     if state == "replace":
@@ -376,14 +362,21 @@ def _table_rows(profile: Profile, members: Sequence[MemberFacts], options: PlanI
         )
         intake_ports = options["choices"].get("intake_ports") or []
         rows["Routing"] = options["routing"]
-        if not options["has_proxy"] or profile["longest_interval_s"] > MAX_HANDOVER_INTERVAL_S:
+        if not options["has_proxy"]:
             rows["Clients"] = accepted_transactions(profile, source, intake_ports)
-        rows["Backups"] = f"{profile['db_path']} becomes a symlink. Add {profile['db_path']}.store to your backup jobs"
+        rows["Backups"] = _describe_backups(profile["db_path"], options["link_reasons"])
         if prunes_blocks({**settings_of(profile), **options["choices"].get("config", {})}):
             rows["Pruning"] = (
                 "a member stops pruning if its DA-included height freezes. See docs/operate/data-availability.md"
             )
     return [[label, value] for label, value in rows.items() if value]
+
+
+def _describe_backups(db_path: str, reasons: Mapping[str, str]) -> str:
+    if not reasons:
+        return f"the block store moves to {db_path}/{NESTED}, and so stays in archives of {db_path}"
+    causes = " ".join(f"On {name}, {db_path} becomes a symlink, because {why}." for name, why in reasons.items())
+    return f"{causes} Add {sibling_path(db_path)} to the backup jobs there"
 
 
 def _describe_replacement_clients(options: PlanInputs) -> str:
@@ -399,9 +392,14 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs)
     """Return how the new members get the chain data, and how long the other method would take if that matters."""
     stored, clients = options["store_bytes"], options["client_bytes"]
     store_size = f" ({size(float(stored))} per member)" if stored else ""
-    following = f"at least {_duration(full_sync_s(profile))}"
-    copying = f"about {_duration(_copy_s(profile, options, joiners))}"
+    follow_s = estimate_follow_s(profile)
+    transfer_s = estimate_transfer_s(
+        profile, store_bytes=stored, client_bytes=clients, joiners=joiners, bandwidth=options["bandwidth"]
+    )
+    following = f"about {_duration(follow_s)}"
     if options["seed"] == "copy":
+        executes_all = profile["execution"] and not options["copies_client"]
+        copying = f"about {_duration(transfer_s + (follow_s if executes_all else 0))}"
         client_data = f" and the execution client's data ({size(float(clients))} per member)" if clients else ""
         rows = {
             "Sync": f"copy the block store{store_size}{client_data}, {copying}",
@@ -413,12 +411,16 @@ def _sync_rows(profile: Profile, source: str, joiners: int, options: PlanInputs)
         if pruned_height(profile):
             rows["Alternative"] = f"none, because {source} has pruned its blocks up to {pruned_height(profile)}"
     else:
-        setting = "evnode_seed: copy"
-        if options["state"] == "replace":
-            setting = "-e evnode_seed=copy -e evnode_seed_from=FOLLOWER; causes downtime in a 3-member cluster"
         rows = {"Sync": f"fetch all blocks{store_size}, {following}, no downtime"}
-        if full_sync_s(profile) >= _COPY_THRESHOLD_S:
-            rows["Alternative"] = f"copy the block store in {copying}, with one short stop of its source ({setting})"
+        if is_copy_much_faster(profile, transfer_s, copies_client=options["copies_client"]):
+            client_data = " plus the time for the execution client's data" if profile["execution"] else ""
+            how = f"To see that plan, run {copy_plan_command()}"
+            if options["state"] == "replace":
+                how = "Add -e evnode_seed=copy -e evnode_seed_from=FOLLOWER. That causes downtime in a 3-member cluster"
+            rows["Recommended"] = (
+                f"copy the block store instead: about {_duration(transfer_s)}{client_data}, with one stop of its "
+                f"source. {how}"
+            )
     return rows
 
 
@@ -491,6 +493,11 @@ def migration_steps(profile: Profile, members: Sequence[MemberFacts], options: P
         steps.append(
             f"Roll back to {source} as the single sequencer after one last block; the other members become full "
             "nodes. The membership of a running cluster cannot be changed."
+        )
+    if options["taken_out"]:
+        steps.append(
+            f"Delete the signing key and its passphrase on {', '.join(options['taken_out'])}, unless that host is "
+            "still in the inventory."
         )
     firewall = " and the Raft firewall" if options["footprint"]["has_raft_firewall"] else ""
     steps += [

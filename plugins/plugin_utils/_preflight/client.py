@@ -44,7 +44,7 @@ def clients(run: Run) -> Clients:
     result = run.results.get(Result.PROVISION_CLIENT_SOURCE, run.sequencer) or {}
     source = result.get("source")
     # A task that was skipped or has failed returns no ``needed``.
-    results: dict[str, NewClient] = {
+    results = {
         name: client
         for name, client in run.results.by_member(Result.PROVISION_CLIENT, run.chain["joining"]).items()
         if client and "needed" in client
@@ -66,10 +66,3 @@ def clients(run: Run) -> Clients:
         hosts={name: client for name, client in results.items() if source and client["needed"]},
         unusable={name: client for name, client in results.items() if not client["needed"] and client["refused"]},
     )
-
-
-def client_unit(run: Run) -> str:
-    """Return the unit of the execution clients if their data are copied, else an empty string."""
-    profile = run.find_sequencer_profile()
-    copied = run.chain["seed"] == "copy" and profile and profile["execution"]
-    return str(run.settings.get("evnode_execution_service") or "") if copied else ""

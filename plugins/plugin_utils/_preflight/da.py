@@ -60,16 +60,16 @@ DA_NO_WEBSOCKET = declare_rule(
 
 def check_da(evidence: Evidence) -> Iterator[Finding]:
     """Check the DA node of each member, with that member's address and token."""
-    for name, reading in evidence.da.items():
+    for name, da_result in evidence.da.items():
         # Other checks report a host that was not read, and a DA node that refuses connections or hangs.
         if name not in evidence.answering or _connection_state(evidence, name) not in (None, "open"):
             continue
-        if "access" in reading:
-            yield from _check_member(evidence, name, reading["access"])
-            if finding := check_request_size(name, reading, is_migrated=evidence.migrated):
+        if "access" in da_result:
+            yield from _check_member(evidence, name, da_result["access"])
+            if finding := check_request_size(name, da_result, is_migrated=evidence.migrated):
                 yield finding
-        elif reading.get("msg"):
-            yield unchecked(name, reading["msg"])
+        elif da_result.get("msg"):
+            yield unchecked(name, da_result["msg"])
 
 
 def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[Finding]:
@@ -85,6 +85,8 @@ def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[F
         return
     if problem := access_problem(name, access, severity):
         yield problem
+    elif _has_no_accounts(access) and reference and _has_no_accounts(reference):
+        pass  # the chain does not use Celestia, so there are no funds to test
     elif reason := _unchecked_reason(access, reference):
         yield unchecked(name, reason)
     else:
@@ -95,6 +97,11 @@ def _check_member(evidence: Evidence, name: str, access: DaAccess) -> Iterator[F
     resumes = evidence.migrated and _has_included_blocks(evidence, name) and not _is_pinned(evidence, access)
     if "start_served" in access and not resumes:
         yield _check_start_height(evidence, name, access, severity)
+
+
+def _has_no_accounts(access: DaAccess) -> bool:
+    """Return whether a working DA node is of another kind, like local-da. Celestia's headers name their network."""
+    return access["result"] == da_client.UNCHECKED and access.get("network") == "" and "account" not in access
 
 
 def _unchecked_reason(access: DaAccess, reference: DaAccess | None) -> str | None:

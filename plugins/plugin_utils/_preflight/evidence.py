@@ -8,14 +8,16 @@ from __future__ import annotations
 
 import math
 import typing as t
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from ipaddress import ip_address
 from types import MappingProxyType
 
 from ...module_utils._types.da import DaReading
 from ...module_utils._types.host_facts import HostFacts, PortProbe, RttMeasurement
 from ...module_utils._types.profile import Profile
+from .._config.member_files import address_problem
 from .._config.timings import SEND, duration_ms, max_rtt_ms, timings
-from .._findings.finding import Finding
+from .._findings.finding import BLOCK, WARN, Finding
 from .._run.chain import ChainState, MemberFacts, OutdatedSequencer
 from .._run.registered import Result
 from .._run.results import UnreadableHost, host_facts_of, only_readable
@@ -64,6 +66,7 @@ class Options(t.TypedDict):
     close_raft_ports: bool
     forks: int
     execution_service: str
+    client_copy_problem: str
     clients: Clients
     application_flags: Mapping[str, Sequence[object]]
 
@@ -75,6 +78,7 @@ class Evidence(t.NamedTuple):
     ``sequencers`` and ``joiners``: the names in the two groups. ``rtt`` and ``ports``: the measurements of each member;
     a port has ``opened`` if a listener was started there for the probe. ``unmeasured``: why a member has no
     measurements. ``outside``: the ports as probed from the controller. ``da``: the results of ``da_info``.
+    ``coming_tools``: by host, the missing tools that the run has yet to install. It then repeats preflight.
     """
 
     sequencer: Profile | None
@@ -89,7 +93,14 @@ class Evidence(t.NamedTuple):
     unmeasured: Mapping[str, str] = MappingProxyType({})
     da: Mapping[str, DaReading] = MappingProxyType({})
     client_path: Sequence[Finding] = ()
+    coming_tools: Mapping[str, Collection[str]] = MappingProxyType({})
     allow_unguarded: bool = False
+    accepts_forced_inclusion: bool = False
+
+    @property
+    def severity_of_damage(self) -> str:
+        """Known damage refuses a chain's first cluster. An existing one must stay repairable, and is only warned."""
+        return BLOCK if self.options["state"] == "single" else WARN
 
     @property
     def migrated(self) -> bool:
@@ -111,6 +122,20 @@ class Evidence(t.NamedTuple):
     def answering(self) -> dict[str, HostFacts]:
         """The facts of the hosts that were read."""
         return only_readable(self.hosts)
+
+    @property
+    def ip_versions(self) -> dict[str, int]:
+        """The IP version of each member that has a usable address."""
+        addresses = {str(member["name"]): str(member["address"]) for member in self.members}
+        return {name: ip_address(each).version for name, each in addresses.items() if not address_problem(each)}
+
+    @property
+    def probe_targets(self) -> set[str]:
+        """The members that are up and have a usable address: if one does not respond, the network is the cause."""
+        versions = self.ip_versions
+        if len(set(versions.values())) > 1:
+            return set()
+        return {name for name, host in self.answering.items() if name in versions and host["has_address"] is not False}
 
     @property
     def sequencer_host(self) -> HostFacts | None:
@@ -135,6 +160,11 @@ class Evidence(t.NamedTuple):
         """The ids of the problems in the sequencer's profile."""
         return {finding.id for finding in findings_of(self.sequencer)}
 
+    def find_host(self, name: str) -> HostFacts | None:
+        """Return the facts of one host, None if it was not read. ``answering`` goes through all hosts."""
+        host = self.hosts.get(name)
+        return None if isinstance(host, UnreadableHost) else host
+
     def has_da_proxy(self, name: str) -> bool:
         """Return whether a member reaches its DA node through a proxy, so that a direct connection proves nothing."""
         access = self.da[name].get("access") if name in self.da else None
@@ -147,11 +177,12 @@ class Evidence(t.NamedTuple):
 
 def measured_rtt_ms(evidence: Evidence) -> float:
     """Return the maximum RTT between the members that could be read, or 0 if none was measured."""
+    answering = evidence.answering
     return max_rtt_ms(
         peer
         for name, peers in evidence.rtt.items()
         for peer in peers or []
-        if name in evidence.answering and peer["peer"] in evidence.answering
+        if name in answering and peer["peer"] in answering
     )
 
 
@@ -196,7 +227,7 @@ def inventory_flags(run: Run) -> dict[str, list[str]]:
     return {name: run.settings.get("evnode_application_flags", name) or [] for name in run.names}
 
 
-def rtt_measurements(run: Run) -> dict[str, list[RttMeasurement]]:
+def rtt_measurements(run: Run) -> dict[str, Sequence[RttMeasurement]]:
     return {
         name: (result or {}).get("rtt") or [] for name, result in run.results.by_member(Result.PREFLIGHT_RTT).items()
     }

@@ -13,7 +13,7 @@ from ...module_utils._node.client_flags import PERSISTENCE_FLAGS, REBUILD_BLOCK_
 from ...module_utils._node.flags import execution_client
 from ...module_utils._node.host_address import contains_address
 from ...module_utils._node.rpc import bare_hex
-from ...module_utils._types.host_facts import ClientAnswer, ClientSource, HostFacts, NewClient
+from ...module_utils._types.host_facts import ClientAnswer, ClientSource, HostFacts, NewClient, RethUnit
 from ...module_utils._types.profile import Profile
 from .._findings.finding import ALL, BLOCK, OK, WARN, Finding, declare_rule
 from .._health.in_sync import EXECUTION_BEHIND, EXECUTION_SILENT
@@ -25,6 +25,8 @@ from .evidence import Evidence, size
 _MAX_LAG = 1
 # Free space that has to remain after a copy.
 _SPARE_BYTES = 2**30
+# No flag or call shows whether a release saves its pool.
+_RESTART = "restart the client while its pool is empty, because some releases do not save it"
 _PERSIST = " ".join(f"--{flag} 0" for flag in PERSISTENCE_FLAGS)
 
 
@@ -86,7 +88,7 @@ def check_execution_clients(evidence: Evidence) -> Iterator[Finding]:
     yield from _check_jwt_secrets(evidence, profile["jwt_file"], new_clients)
     for name, host in evidence.answering.items():
         if reth := host.get("reth"):
-            yield from _check_reth_flags(name, reth["flags"])
+            yield from _check_reth_flags(name, reth, evidence.severity_of_damage)
     yield from _warn_about_geth(evidence)
 
 
@@ -112,13 +114,15 @@ def _warn_about_geth(evidence: Evidence) -> Iterator[Finding]:
 
 EXECUTION_ROLLBACK = declare_rule(
     "execution-rollback",
+    BLOCK,
     WARN,
     why=f"ev-node at times sends its client an outdated head. Without `--{REBUILD_BLOCK_FLAG}`, reth 2.5 can answer "
     "`Too deep reorg`, and reth 1.8 and 2.2 cannot replace a former leader's uncommitted block. With "
-    f"`--{UNWIND_FLAG}`, reth discards committed blocks, which can crash the node.",
-    evidence="the command line in the unit of each host's reth.",
+    f"`--{UNWIND_FLAG}`, reth discards committed blocks, which can crash the node. It is a warning for an "
+    "existing cluster, and for a reth that does not have the missing flag.",
+    evidence="the command line in the unit of each host's reth, and the flags in its binary.",
     message="The execution client runs without {expected}, so it can reject its node's fork choice",
-    remedy="add or remove that flag in the client's unit on every host that has one, and restart the client",
+    remedy=f"add or remove that flag in the client's unit on every host that has one, and {_RESTART}",
 )
 EXECUTION_IN_MEMORY = declare_rule(
     "execution-in-memory",
@@ -127,19 +131,25 @@ EXECUTION_IN_MEMORY = declare_rule(
     evidence="the command line in the unit of each host's reth.",
     message="The execution client keeps its newest blocks only in memory ({found}). After a crash, it serves outdated "
     "nonces until it has caught up",
-    remedy=f"set {_PERSIST} in the client's unit on every host that has one, and restart the client",
+    remedy=f"set {_PERSIST} in the client's unit on every host that has one, and {_RESTART}",
 )
 
 
-def _check_reth_flags(name: str, flags: Mapping[str, str]) -> Iterator[Finding]:
+def _check_reth_flags(name: str, reth: RethUnit, severity: str) -> Iterator[Finding]:
     """A joiner without a client gets the sequencer's flags, so the sequencer's result covers it."""
-    where = "the client's unit on every host that has one, and restart the client"
+    flags, where = reth["flags"], f"the client's unit on every host that has one, and {_RESTART}"
     if REBUILD_BLOCK_FLAG not in flags:
-        yield EXECUTION_ROLLBACK(name, f"--{REBUILD_BLOCK_FLAG}", "no such flag", f"add that flag to {where}")
+        expected, remedy = f"--{REBUILD_BLOCK_FLAG}", f"add that flag to {where}"
+        if reth["can_rebuild_block"]:
+            yield EXECUTION_ROLLBACK(name, expected, "no such flag", remedy, severity=severity)
+        else:
+            remedy = f"upgrade the client to a version that has this flag. Then {remedy}"
+            yield EXECUTION_ROLLBACK(name, expected, "a binary without that flag", remedy, severity=WARN)
     if UNWIND_FLAG in flags:
         message = f"The execution client runs with --{UNWIND_FLAG}, so it can discard committed blocks"
         remedy = f"remove that flag from {where}"
-        yield EXECUTION_ROLLBACK(name, "a client that keeps its blocks", f"--{UNWIND_FLAG}", remedy, message=message)
+        expected = "a client that keeps its blocks"
+        yield EXECUTION_ROLLBACK(name, expected, f"--{UNWIND_FLAG}", remedy, message=message, severity=severity)
     threshold, _buffer = PERSISTENCE_FLAGS
     delays = [f"--{flag} {flags[flag]}" for flag in PERSISTENCE_FLAGS if flags.get(flag, "0") != "0"]
     if delays or threshold not in flags:
@@ -188,7 +198,7 @@ EXECUTION_UNIT = declare_rule(
     why="To copy an execution client's data, the collection must stop and start the client, and must know which "
     "files are specific to the host: locks, node keys and secrets.",
     evidence="the client's unit and command line on every member.",
-    remedy="correct evnode_execution_service, or leave it empty so that each node syncs its own execution client",
+    remedy="correct or remove evnode_execution_service, or set evnode_seed: follow to copy no data",
 )
 EXECUTION_KIND = declare_rule(
     "execution-kind",

@@ -61,7 +61,8 @@ BINARY_UNVERIFIED = declare_rule(
     "binary-unverified",
     WARN,
     why="A part of the binary's behavior could not be tested, or differs in a way that does not affect the guard.",
-    evidence="a run of the sequencer's binary in a sandbox. An EVM node cannot produce blocks there.",
+    evidence="a run of the sequencer's binary in a sandbox. An EVM node cannot produce blocks there, which causes no "
+    "warning.",
     message="The binary is not fully verified: {found}",
     remedy=f"try a migration, a failover and a rollback with this binary on a test chain first. See {MANUAL}",
 )
@@ -74,7 +75,8 @@ def check_binary(evidence: Evidence) -> Iterator[Finding]:
     name, expected = evidence.sequencers[0], "the behavior of the tested versions"
     if failure := describe_guard_failure(report):
         yield BINARY_BREAKS_GUARD(name, expected, failure, severity=WARN if evidence.allow_unguarded else BLOCK)
-    if doubts := describe_doubts(report):
+    # The sandbox needs ip. The run repeats the test after it has installed that tool.
+    if "ip" not in evidence.coming_tools.get(name, ()) and (doubts := describe_doubts(report)):
         yield BINARY_UNVERIFIED(name, expected, doubts)
 
 

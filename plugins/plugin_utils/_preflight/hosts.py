@@ -7,15 +7,14 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
 from collections.abc import Iterator
-from itertools import combinations
 
 from ...module_utils._types.host_facts import HostFacts
 from ...module_utils._types.mode import Mode
 from .._config.raft_log import default_trailing_logs, estimate_raft_log
 from .._config.timings import TimingError
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
+from .._health.clocks import ERROR_PARTS, find_offsets
 from .._run.results import UnreadableHost
 from .evidence import Evidence, size, write_limit_ms
 from .platform import missing_features
@@ -25,9 +24,6 @@ from .tools import missing_tools
 _MAX_TASK_S = 8.0
 _NO_SUDO = re.compile(r"sudo|become|privilege escalation|not in the sudoers|password is required", re.IGNORECASE)
 _UNKNOWN_PROMPT = "waiting for privilege escalation prompt"
-# Clock offsets for an error and for a warning, as fractions of the block time: a leader whose clock is behind the last
-# block has to wait before it can produce the next one.
-_CLOCK_BLOCK_PARTS, _CLOCK_WARN_PARTS = 0.5, 0.1
 _GIB = 1 << 30
 _MAX_SWAPPED = 256 << 20
 _MIN_SYSTEMD = 240
@@ -66,15 +62,6 @@ SYSTEMD_TOO_OLD = declare_rule(
 )
 SYSTEMD = declare_rule("systemd", OK, why="The host's systemd is new enough.")
 PYTHON = declare_rule("python", OK, why="The host's Python is new enough.")
-PYTHON_INCOMPLETE = declare_rule(
-    "python-incomplete",
-    BLOCK,
-    why="The collection passes secrets to commands, and limits their output, through in-memory files. Portable Python "
-    "builds, such as conda's, can lack these interfaces.",
-    evidence="`os.memfd_create` and `fcntl.F_ADD_SEALS` in the interpreter that Ansible uses on the host.",
-    message="The Python that Ansible uses on this host was built without {found}",
-    remedy="set ansible_python_interpreter to the distribution's Python, usually /usr/bin/python3",
-)
 OTHER_ARCHITECTURE = declare_rule(
     "other-architecture",
     BLOCK,
@@ -130,10 +117,7 @@ def check_platform(evidence: Evidence) -> Iterator[Finding]:
             yield SYSTEMD_TOO_OLD(name, f"systemd {minimum} or newer", f"systemd {version}", remedy)
         else:
             yield SYSTEMD(name, f"systemd {minimum} or newer", f"systemd {version}")
-        if missing := host.get("python_lacks"):
-            yield PYTHON_INCOMPLETE(name, "a Python with in-memory files", " and ".join(missing))
-        else:
-            yield PYTHON(name, "Python 3.9 or newer", str(host["python"]))
+        yield PYTHON(name, "Python 3.9 or newer", str(host["python"]))
         if origin and origin["architecture"] and host["architecture"] != origin["architecture"]:
             yield OTHER_ARCHITECTURE(name, str(origin["architecture"]), str(host["architecture"]))
         if host.get("isolation_problem"):
@@ -269,7 +253,7 @@ MEMORY_FULL = declare_rule(
     "memory-full",
     BLOCK,
     why="A new member needs as much memory as the sequencer's node, both during the initial sync and afterwards.",
-    evidence="`MemAvailable` on the new member plus what its own node uses, compared with `RssAnon` of the "
+    evidence="available memory on the new member plus what its own node uses, compared with `RssAnon` of the "
     "sequencer's node.",
     remedy="free up memory, or use a larger host. Otherwise the kernel would kill the node",
 )
@@ -562,39 +546,21 @@ CLOCK_OFFSET = declare_rule(
 
 def check_clocks(evidence: Evidence) -> Iterator[Finding]:
     """Check that the clocks of the members agree."""
-    block_time = evidence.block_time_s
-    limit_s = block_time * _CLOCK_BLOCK_PARTS
-    for name, host in evidence.answering.items():
-        if host["clock"]["synchronized"] is False:
+    limit_s = evidence.block_time_s * ERROR_PARTS
+    clocks = {name: host["clock"] for name, host in evidence.answering.items()}
+    for name, clock in clocks.items():
+        if clock["synchronized"] is False:
             yield CLOCK_UNSYNCHRONIZED(name, "a synchronized clock", "an unsynchronized clock")
-    bounds = {name: clock_bounds(host) for name, host in evidence.answering.items()}
-    offsets = {
-        (name_a, name_b): offset
-        for (name_a, bounds_a), (name_b, bounds_b) in combinations(bounds.items(), 2)
-        if (offset := min_clock_offset(bounds_a, bounds_b)) > block_time * _CLOCK_WARN_PARTS
-    }
+    offsets = list(find_offsets(clocks, evidence.block_time_s))
     expected = f"clocks less than {limit_s:g} s apart"
-    if bounds and not offsets:
+    if clocks and not offsets:
         yield CLOCKS("all", expected, "no offset detected")
-    while offsets:
-        # Start with the clock that differs from most others: one result then covers all offsets to it.
-        ((name, count),) = Counter(name for pair in offsets for name in pair).most_common(1)
-        pairs = [pair for pair in offsets if name in pair]
-        longest = max(offsets.pop(pair) for pair in pairs)
-        peers = ", ".join(peer for pair in pairs for peer in pair if peer != name)
-        difference = f"at least {longest:.2f} s apart" + (f" from {peers}" if count > 1 else "")
-        member = name if count > 1 else ", ".join(pairs[0])
-        subject = f"This host's clock differs from the clocks of {peers}" if count > 1 else "The two clocks differ"
-        message = f"{subject} by at least {longest:.2f} s. The limit is {limit_s:g} s"
-        yield CLOCK_OFFSET(member, expected, difference, severity=BLOCK if longest > limit_s else WARN, message=message)
-
-
-def clock_bounds(host: HostFacts) -> tuple[float, float]:
-    """Return the minimum and maximum offset of the host's clock from the controller's, in seconds."""
-    clock = host["clock"]
-    return clock["ended"] - clock["controller_after"], clock["began"] - clock["controller_before"]
-
-
-def min_clock_offset(first: tuple[float, float], second: tuple[float, float]) -> float:
-    """Return the minimum possible offset between two clocks, given the bounds of both."""
-    return max(0.0, first[0] - second[1], second[0] - first[1])
+    for offset in offsets:
+        peers, difference = ", ".join(offset.peers), f"at least {offset.seconds:.2f} s apart"
+        if len(offset.peers) > 1:
+            member, subject = offset.member, f"This host's clock differs from the clocks of {peers}"
+            difference += f" from {peers}"
+        else:
+            member, subject = f"{offset.member}, {peers}", "The two clocks differ"
+        message = f"{subject} by at least {offset.seconds:.2f} s. The limit is {limit_s:g} s"
+        yield CLOCK_OFFSET(member, expected, difference, severity=BLOCK if offset.is_error else WARN, message=message)

@@ -122,7 +122,7 @@ UNKNOWN_SETTING = declare_rule(
     BLOCK,
     WARN,
     why="A variable that starts with `evnode_` but is not a known setting would be silently ignored. On a running "
-    "cluster it is a warning.",
+    "cluster, `plan` only warns.",
     evidence="the inventory and `-e`.",
     message="{found} is not a setting of this collection",
     remedy="correct its name, or remove it. See docs/reference/settings.md for all settings",
@@ -294,6 +294,26 @@ def check_identities(evidence: Evidence) -> Iterator[Finding]:
             yield BAD_ADDRESS(name, "a private IP address", problem, remedy)
         elif not ipaddress.ip_address(str(member["address"])).is_private:
             yield PUBLIC_ADDRESS(name, "a private IP address", str(member["address"]))
+
+
+MIXED_IP_VERSIONS = declare_rule(
+    "mixed-ip-versions",
+    BLOCK,
+    why="Members admit each other by address. A member that dials the other IP version does not connect from its own.",
+    evidence="`evnode_address` of each member.",
+    message="The members' addresses have different IP versions: {found}",
+    remedy="set evnode_address to an IPv4 address on every member, or to an IPv6 address on every member",
+)
+
+
+def check_ip_versions(evidence: Evidence) -> Iterator[Finding]:
+    """Check that all members have addresses of one IP version."""
+    names: dict[int, list[str]] = {}
+    for name, version in evidence.ip_versions.items():
+        names.setdefault(version, []).append(name)
+    if len(names) > 1:
+        found = f"IPv4 on {', '.join(names[4])}, and IPv6 on {', '.join(names[6])}"
+        yield MIXED_IP_VERSIONS("all", "one IP version", found)
 
 
 ADDRESS_NOT_ON_HOST = declare_rule(

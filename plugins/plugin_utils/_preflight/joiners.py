@@ -84,12 +84,12 @@ SEQUENCER_PRUNED = declare_rule(
 )
 CLIENT_HISTORY_PRUNED = declare_rule(
     "client-history-pruned",
-    WARN,
+    BLOCK,
     why="A new execution client executes all blocks from the block store, which is impossible after they were pruned.",
-    evidence="the last pruned height that the sequencer reports, and `evnode_execution_service`.",
-    message="The sequencer has pruned {found}, so an empty execution client on a new member cannot catch up",
-    remedy="set evnode_execution_service to copy the client's data too, or restore a recent snapshot into each new "
-    "member's client",
+    evidence="the last pruned height that the sequencer reports, and the execution client's unit on each host.",
+    message="The sequencer has pruned {found}",
+    remedy="run the same client in a unit of the same name on every host, with all its data in --datadir. If that unit "
+    "exists but was not found, set evnode_execution_service",
 )
 
 
@@ -107,7 +107,9 @@ def check_pruned_history(evidence: Evidence) -> Iterator[Finding]:
     if not evidence.seed_source:
         yield SEQUENCER_PRUNED(sequencer, "all blocks, or evnode_seed: copy", found)
     elif profile["execution"] and not evidence.options["execution_service"]:
-        yield CLIENT_HISTORY_PRUNED(sequencer, "all blocks, or evnode_execution_service", found)
+        problem = evidence.options["client_copy_problem"]
+        found += f", so new members need a copy of its execution client's data, but {problem}"
+        yield CLIENT_HISTORY_PRUNED(sequencer, "all blocks, or a client whose data can be copied", found)
 
 
 DIRECTORY_REFUSED = declare_rule(

@@ -6,20 +6,27 @@
 
 from __future__ import annotations
 
+import re
+import typing as t
 from collections.abc import Iterator
 
+from ...module_utils._node.host_address import listens_at, wildcard_for
 from ...module_utils._types.host_facts import PortProbe
 from ...module_utils._types.mode import Mode
-from .._config.member_files import address_problem
+from .._clients.proxy_hosts import HOST_UNFIT
+from .._config.member_files import at_address
 from .._config.timings import TimingError
 from .._findings.finding import BLOCK, OK, WARN, Finding, declare_rule
+from .._findings.typed_command import typed_command
 from .._health.da_access import DA_UNREACHABLE
 from .._run.addresses import is_loopback
+from .._run.running_nodes import value
 from .evidence import DA, Evidence, measured_rtt_ms, raft_timings
 
 _LOSS_BLOCK_RATIO = 0.2
 _JITTER_WARN_MS = 25.0
 _RTT_WARN_MS = 100.0
+_LISTEN_ADDRESS = re.compile(r"/ip[46]/([^/]+)/(?:tcp|udp)/")
 
 
 NETWORK_UNREAD = declare_rule(
@@ -88,11 +95,12 @@ LONG_WAY = declare_rule(
 
 def check_links(evidence: Evidence) -> Iterator[Finding]:
     """Check latency, packet loss and packet size between each pair of members."""
-    pair_count, targets, filtered = 0, _targets(evidence), _closed_ports(evidence)
+    pair_count, targets, filtered = 0, evidence.probe_targets, find_closed_ports(evidence)
+    answering = evidence.answering
     for name, peers in evidence.rtt.items():
         for peer in peers or []:
             target = str(peer["peer"])
-            if target not in targets or name not in evidence.answering:
+            if target not in targets or name not in answering:
                 continue
             pair = f"{name} -> {target}"
             pair_count += 1
@@ -148,27 +156,28 @@ PORT_FILTERED = declare_rule(
     "privileged source port as in a handover. With `evnode_seed: copy`, new members also test `evnode_copy_port` on "
     "the source. If no node uses a port, preflight briefly listens on it. A refused connection to a Raft port on "
     "which a member is listening counts as blocked, except from a new member or address: the run adds it to the "
-    "Raft firewall after preflight, and then tests that port again.",
+    "Raft firewall after preflight, and then tests that port again. So does a refused connection to the single "
+    "sequencer's P2P listener.",
     remedy="open evnode_raft_port, the port after it, the P2P port and the copy port between the members in all "
-    "firewalls, also for source ports below 1024",
+    "firewalls, also for source ports below 1024. For ufw and firewalld, preflight ends with the commands",
 )
 
 
 def check_port_probes(evidence: Evidence) -> Iterator[Finding]:
     """Check that no firewall blocks the ports between members, or a member's connection to the DA node."""
-    targets = _targets(evidence)
+    targets, listener = evidence.probe_targets, _find_p2p_listener(evidence)
     for name, answers in evidence.ports.items():
         for answer in answers or []:
             target = str(answer["peer"])
             if target == DA:
                 if not evidence.has_da_proxy(name):
                     yield _check_da_port(evidence, name, answer)
-            elif target in targets and _is_reached(evidence, name, answer):
+            elif target in targets and _is_reached(evidence, name, answer, listener):
                 pair, port = f"{name} -> {target}", answer["port"]
                 yield PORT_REACHED(pair, f"a connection to port {port}", str(answer["state"]))
     # A firewall often blocks several ports for several hosts. Equal results become one result.
     alike: dict[tuple[str, str, str], list[str]] = {}
-    for (name, target), answers in _closed_ports(evidence).items():
+    for (name, target), answers in find_closed_ports(evidence).items():
         ports = ", ".join(str(answer["port"]) for answer in answers)
         reasons = ", ".join(dict.fromkeys(f"{answer['state']}: {answer['reason']}" for answer in answers))
         alike.setdefault((target, ports, reasons), []).append(name)
@@ -179,74 +188,19 @@ def check_port_probes(evidence: Evidence) -> Iterator[Finding]:
         yield PORT_FILTERED(
             f"{sources} -> {target}", f"a connection to {_ports(ports)}", reasons, remedy, message=message
         )
-    yield from _check_random_copy_port(evidence)
-
-
-COPY_PORT_FILTERED = declare_rule(
-    "copy-port-filtered",
-    BLOCK,
-    why="With the default `evnode_copy_port: 0`, the source of a copy listens on a random port, which a firewall "
-    "such as ufw or firewalld blocks.",
-    evidence="a TCP connection from each new member to an unused port of the source, on which preflight briefly "
-    "listens. A fixed `evnode_copy_port` is checked by `port-filtered`.",
-    message="The block store would be copied over a random port (evnode_copy_port is 0), and a firewall blocks such "
-    "ports",
-    remedy="set evnode_copy_port to an unused port and open it from the new members to the source, or set "
-    "evnode_seed: follow",
-)
-
-
-def _check_random_copy_port(evidence: Evidence) -> Iterator[Finding]:
-    source = evidence.seed_source
-    blocked = [
-        name
-        for name, answers in evidence.ports.items()
-        if any(
-            _is_random_copy_port(evidence, answer) and not _is_reached(evidence, name, answer)
-            for answer in answers or []
-        )
-    ]
-    if blocked and source in _targets(evidence):
-        joiners = ", ".join(blocked)
-        ports = "that TCP port and the next one" if evidence.options["execution_service"] else "that TCP port"
-        yield COPY_PORT_FILTERED(
-            f"{joiners} -> {source}",
-            "a connection to a random port for the copy of the block store (evnode_copy_port is 0)",
-            "that a firewall blocks it",
-            f"set evnode_copy_port to an unused port, and open {ports} from {joiners} to {source} in the firewalls "
-            "between them; or set evnode_seed: follow",
-        )
-
-
-def _is_copy_port(evidence: Evidence, answer: PortProbe) -> bool:
-    host = evidence.answering.get(answer["peer"])
-    return host is not None and answer["port"] in host["copy_ports"]
-
-
-def _is_random_copy_port(evidence: Evidence, answer: PortProbe) -> bool:
-    return _is_copy_port(evidence, answer) and not evidence.options["numbers"].get("evnode_copy_port")
 
 
 def _ports(listed: str) -> str:
     return f"{'ports' if ',' in listed else 'port'} {listed}"
 
 
-def _targets(evidence: Evidence) -> set[str]:
-    """Return the members that are up and have their address: if one does not respond, the network is the cause."""
-    return {
-        str(member["name"])
-        for member in evidence.members
-        if (host := evidence.answering.get(str(member["name"]))) is not None
-        and not address_problem(str(member["address"]))
-        and host["has_address"] is not False
-    }
-
-
-def _is_reached(evidence: Evidence, source: str, answer: PortProbe) -> bool:
+def _is_reached(evidence: Evidence, source: str, answer: PortProbe, listener: _P2pListener | None) -> bool:
     """Return whether a connection arrived. A refusal shows that too, but not if something listens on the port."""
     if answer["state"] != "refused":
         return answer["state"] in ("open", "silent")
-    host = evidence.answering.get(answer["peer"])
+    host = evidence.find_host(answer["peer"])
+    if host and listener and not evidence.migrated and listener.is_target_of(answer) and listener.serves_members:
+        return not host["listening"].get(str(answer["port"])) and not answer.get("opened")
     by_member = host and host["mode"] == Mode.RAFT and host["listening"].get(str(answer["port"]))
     is_raft_port = answer["port"] in (evidence.options["raft_port"], evidence.options["handover_port"])
     # The Raft firewall refuses a new address until the run has acquired the lock. The run tests the port again then.
@@ -254,17 +208,79 @@ def _is_reached(evidence: Evidence, source: str, answer: PortProbe) -> bool:
     return not answer.get("opened") and not (by_member and is_raft_port and is_admitted)
 
 
-def _closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortProbe]]:
+def find_closed_ports(evidence: Evidence) -> dict[tuple[str, str], list[PortProbe]]:
     """Return the probes of ports that a firewall blocks, by source and target."""
-    targets = _targets(evidence)
+    targets, listener = evidence.probe_targets, _find_p2p_listener(evidence)
     closed: dict[tuple[str, str], list[PortProbe]] = {}
     for name, answers in evidence.ports.items():
         for answer in answers or []:
-            if _is_random_copy_port(evidence, answer):
-                continue  # opening that port would not help
-            if answer["peer"] in targets and not _is_reached(evidence, name, answer):
+            if answer["peer"] in targets and not _is_reached(evidence, name, answer, listener):
                 closed.setdefault((name, str(answer["peer"])), []).append(answer)
     return closed
+
+
+class _P2pListener(t.NamedTuple):
+    """The sequencer's ``p2p.listen_address`` and the IP address in it. ``dialed``: its member address."""
+
+    member: str
+    setting: str
+    host: str
+    port: int | None
+    dialed: str
+
+    @property
+    def serves_members(self) -> bool:
+        return listens_at(self.host, self.dialed)
+
+    def is_target_of(self, answer: PortProbe) -> bool:
+        return (answer["peer"], answer["port"]) == (self.member, self.port) and "/tcp/" in self.setting
+
+
+def _find_p2p_listener(evidence: Evidence) -> _P2pListener | None:
+    """Return None if the setting or the member address is unusable, which other checks report."""
+    setting = str(value(evidence.sequencer, "p2p.listen_address"))
+    match = _LISTEN_ADDRESS.match(setting)
+    if not match or len(evidence.sequencers) != 1 or evidence.sequencers[0] not in evidence.probe_targets:
+        return None
+    name = evidence.sequencers[0]
+    dialed = next(str(member["address"]) for member in evidence.members if member["name"] == name)
+    return _P2pListener(name, setting, match[1], evidence.node_port("p2p"), dialed)
+
+
+P2P_OTHER_ADDRESS = declare_rule(
+    "p2p-other-address",
+    BLOCK,
+    why="New members sync from the single sequencer at its member address. ev-node listens on one address, and its "
+    "default covers only IPv4. A run does not change that listener, because full nodes may depend on it. See "
+    "[IPv6](../start/install.md#ipv6).",
+    evidence="the sequencer's `p2p.listen_address`, its `evnode_address`, and a connection from the other members.",
+    remedy="set evnode_address to an address at which the sequencer listens, or change its p2p.listen_address",
+)
+
+
+def check_p2p_listener(evidence: Evidence) -> Iterator[Finding]:
+    """Check that the single sequencer listens at its member address, also after a membership change's rollback."""
+    listener = _find_p2p_listener(evidence)
+    if not listener or listener.serves_members:
+        return
+    wildcard = wildcard_for(listener.dialed)
+    is_other_version = wildcard != wildcard_for(listener.host)
+    if evidence.migrated and not (is_other_version and evidence.options["state"] == "regroup"):
+        return
+    answers = [answer for each in evidence.ports.values() for answer in each or [] if listener.is_target_of(answer)]
+    if answers and all(answer["state"] == "open" and not answer.get("opened") for answer in answers):
+        return  # the operator forwards the port
+    remedy = f"set p2p.listen_address to {at_address(wildcard, listener.setting)} and restart the sequencer"
+    if evidence.migrated:
+        remedy = f"run {typed_command('rollback')} with the previous addresses, then {remedy}"
+    if is_other_version:
+        version = "IPv6" if ":" in listener.host else "IPv4"
+        remedy = (
+            f"choose one IP version. If full nodes must reach the sequencer over {version}, set evnode_address "
+            f"to the hosts' {version} addresses. Otherwise {remedy}"
+        )
+    found = f"The other members would dial {listener.dialed}, but p2p.listen_address is {listener.setting}"
+    yield P2P_OTHER_ADDRESS(listener.member, "a P2P listener at its address", found, remedy, ends_with_restart=True)
 
 
 RAFT_PORT_OPEN = declare_rule(
@@ -282,7 +298,7 @@ RAFT_PORT_OPEN = declare_rule(
 
 def check_raft_exposure(evidence: Evidence) -> Iterator[Finding]:
     """Check that only members reach the Raft ports: the transport has neither encryption nor authentication."""
-    addresses, targets = {str(member["address"]) for member in evidence.members}, _targets(evidence)
+    addresses, targets = {str(member["address"]) for member in evidence.members}, evidence.probe_targets
     reached: dict[str, list[str]] = {}
     for answer in evidence.outside:
         source, name = str(answer["source"]), str(answer["peer"])
@@ -327,4 +343,6 @@ def _check_da_port(evidence: Evidence, name: str, answer: PortProbe) -> Finding:
 
 
 def report_client_path(evidence: Evidence) -> Iterator[Finding]:
-    yield from evidence.client_path
+    for finding in evidence.client_path:
+        if finding.id != HOST_UNFIT.id or "nft" not in evidence.coming_tools.get(finding.member, ()):
+            yield finding

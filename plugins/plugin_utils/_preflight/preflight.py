@@ -10,21 +10,25 @@ import typing as t
 from collections.abc import Callable, Iterable, Iterator
 
 from ...module_utils._types.host_facts import PortProbe, RttMeasurement
+from .._clients.balancers import format_balancer_commands
 from .._clients.path import check_client_path
 from .._config.changes import by_member, new_environments
-from .._findings.finding import OK, CheckTable, Finding, format_table, is_blocked, merge_equal, sort_by_severity
-from .._health.da import da_readings
+from .._findings.finding import OK, WARN, CheckTable, Finding, format_table, is_blocked, merge_equal, sort_by_severity
+from .._health.da import da_results
+from .._run.client_unit import find_copied_unit
 from .._run.registered import Result
-from .._run.results import host_facts_of, unreadable
+from .._run.results import host_facts_of, unreadable, why_unread
 from .._run.rules import RULES
 from .._run.run import Run
 from . import execution, guard, hosts, inventory, joiners, network, own_addresses, producer, quorum_latency, sequencer
-from .client import client_unit, clients
+from .client import clients
 from .da import check_da
 from .evidence import Evidence, add_restart_downtime, inventory_flags, rtt_measurements
+from .firewall_commands import format_firewall_commands
 from .inventory import check_overrides
 from .platform import check_labels, check_privileged_ports
 from .secret_storage import check_secret_storage
+from .tools import list_tools_to_install
 
 __all__ = ["Evidence", "run_preflight"]
 
@@ -35,6 +39,7 @@ _CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     check_overrides,
     hosts.check_reachable,
     inventory.check_identities,
+    inventory.check_ip_versions,
     inventory.check_addresses,
     hosts.check_forks,
     hosts.check_task_duration,
@@ -54,6 +59,7 @@ _SEQUENCER_CHECKS: tuple[Callable[[Evidence], Iterator[Finding]], ...] = (
     check_da,
     check_privileged_ports,
     producer.check_running_config,
+    network.check_p2p_listener,
     inventory.check_pruning,
     guard.check_binary,
     guard.check_block_time,
@@ -86,6 +92,7 @@ _CONSEQUENCES = {
     "no-systemd": {"sequencer-unread"},
     "not-aggregator": {"signer-locked"},
     "other-chain": {"directory-refused"},
+    "p2p-on-loopback": {"p2p-other-address"},
     "passphrase-file-missing": {"signer-locked"},
     "passphrase-file-unreadable": {"signer-locked"},
     "path-outside-home": {"signer-locked", "store-elsewhere"},
@@ -103,8 +110,11 @@ _CONSEQUENCES = {
 """By result, the results that follow from it on the same member and are left out."""
 
 _NEED_SETTINGS = frozenset(
-    {"da-start-height", "da-token-rejected", "da-unfunded", "p2p-elsewhere", "signer-locked", "store-elsewhere"}
-)
+    {
+        "da-start-height", "da-token-rejected", "da-unfunded", "p2p-elsewhere", "p2p-other-address", "signer-locked",
+        "store-elsewhere",
+    }
+)  # fmt: skip
 """Check results that compare the sequencer with its settings. They are left out if the settings could not be read."""
 
 _NEED_HOME = frozenset(
@@ -118,6 +128,7 @@ _NEED_HOME = frozenset(
 
 class Preflight(CheckTable):
     blocked: bool
+    warning_ids: t.Sequence[str]
     round_trips: t.Mapping[str, t.Sequence[RttMeasurement]]
 
 
@@ -162,72 +173,77 @@ def _drop_consequences(results: Iterable[Finding]) -> Iterator[Finding]:
 def preflight(run: Run) -> Preflight:
     """Return the ``verdicts`` of preflight, the same as a ``table``, and whether the run is ``blocked``."""
     chain = run.chain
-    read = {
-        name: result or run.results.discovered[name]
+    hosts = {
+        name: host_facts_of(result) if result else why_unread(run.results.discovered[name])
         for name, result in run.results.by_member(Result.PREFLIGHT_HOST).items()
     }
-    hosts, new_clients = {name: host_facts_of(result) for name, result in read.items()}, clients(run)
-    check_results = run_preflight(
-        Evidence(
-            sequencer=run.find_sequencer_profile(),
-            hosts=hosts,
-            members=chain["cluster"]["members"],
-            sequencers=run.sequencers,
-            joiners=run.joiners,
-            rtt=rtt_measurements(run),
-            unmeasured=unreadable(run.results.by_member(Result.PREFLIGHT_RTT), "rtt"),
-            ports=_port_probes(run),
-            da=da_readings(run, Result.PREFLIGHT_DA),
-            client_path=list(check_client_path(run, new_clients.hosts)),
-            allow_unguarded=run.settings.get("evnode_allow_unguarded"),
-            outside=[
-                port
-                for result in run.results.by_member(Result.PREFLIGHT_RTT).values()
-                for port in (result or {}).get("outside") or []
-            ],
-            options={
-                "unknown": run.settings.unknown,
-                "unread": chain["unread"].get(run.sequencer),
-                "seed": chain["seed"],
-                "seed_from": chain["seed_from"],
-                "raft_port": chain["cluster"]["port"],
-                "handover_port": chain["cluster"]["handover_port"],
-                "raft_dir": chain["cluster"]["raft_dir"],
-                "state": chain["state"],
-                "outdated": chain["outdated"],
-                "joining": chain["joining"],
-                "readdressed": chain["readdressed"],
-                "profiles": run.profiles,
-                "overrides": run.settings.get("evnode_config_overrides"),
-                "member_overrides": by_member(run, "evnode_config_overrides"),
-                "environments": new_environments(run),
-                "starts_members": bool(chain["starting"]),
-                "settings": (run.results.get(Result.DISCOVERY_SELF, run.sequencer) or {}).get("settings"),
-                "numbers": {name: run.settings.get(name) for name, rules in RULES.items() if rules.limits},
-                "intake_ports": run.settings.get("evnode_intake_ports"),
-                "close_raft_ports": run.settings.get("evnode_close_raft_ports"),
-                "forks": int(run.variable("ansible_forks") or 0),
-                "execution_service": client_unit(run),
-                "clients": new_clients,
-                "application_flags": inventory_flags(run),
-            },
-        )
+    new_clients = clients(run)
+    has_installed = any(run.results.by_member(Result.PACKAGES_INSTALLED).values())
+    evidence = Evidence(
+        sequencer=run.find_sequencer_profile(),
+        hosts=hosts,
+        members=chain["cluster"]["members"],
+        sequencers=run.sequencers,
+        joiners=run.joiners,
+        rtt=rtt_measurements(run),
+        unmeasured=unreadable(run.results.by_member(Result.PREFLIGHT_RTT), "rtt"),
+        ports=_port_probes(run),
+        da=da_results(run, Result.PREFLIGHT_DA),
+        coming_tools={} if has_installed else list_tools_to_install(run),
+        allow_unguarded=run.settings.get("evnode_allow_unguarded"),
+        accepts_forced_inclusion=run.settings.get("evnode_accept_forced_inclusion"),
+        outside=[
+            port
+            for result in run.results.by_member(Result.PREFLIGHT_RTT).values()
+            for port in (result or {}).get("outside") or []
+        ],
+        options={
+            "unknown": run.settings.unknown,
+            "unread": chain["unread"].get(run.sequencer),
+            "seed": chain["seed"],
+            "seed_from": chain["seed_from"],
+            "raft_port": chain["cluster"]["port"],
+            "handover_port": chain["cluster"]["handover_port"],
+            "raft_dir": chain["cluster"]["raft_dir"],
+            "state": chain["state"],
+            "outdated": chain["outdated"],
+            "joining": chain["joining"],
+            "readdressed": chain["readdressed"],
+            "profiles": run.profiles,
+            "overrides": run.settings.get("evnode_config_overrides"),
+            "member_overrides": by_member(run, "evnode_config_overrides"),
+            "environments": new_environments(run),
+            "starts_members": bool(chain["starting"]),
+            "settings": (run.results.get(Result.DISCOVERY_SELF, run.sequencer) or {}).get("settings"),
+            "numbers": {name: run.settings.get(name) for name, rules in RULES.items() if rules.limits},
+            "intake_ports": run.settings.get("evnode_intake_ports"),
+            "close_raft_ports": run.settings.get("evnode_close_raft_ports"),
+            "forks": int(run.variable("ansible_forks") or 0),
+            "execution_service": find_copied_unit(run) or "",
+            "client_copy_problem": chain["client_copy_problem"],
+            "clients": new_clients,
+            "application_flags": inventory_flags(run),
+        },
     )
+    evidence = evidence._replace(client_path=list(check_client_path(run, new_clients.hosts, evidence.probe_targets)))
+    check_results = run_preflight(evidence)
+    commands = format_firewall_commands(run, evidence, check_results) + format_balancer_commands(run)
     return {
         "verdicts": [check_result.as_dict() for check_result in check_results],
         "blocked": is_blocked(check_results),
-        "table": "\n".join(filter(None, [new_clients.step, format_table(check_results)])),
+        "warning_ids": sorted({result.id for result in check_results if result.severity == WARN}),
+        "table": "\n".join(filter(None, [new_clients.step, format_table(check_results), commands])),
         "round_trips": rtt_measurements(run),
     }
 
 
 def _port_probes(run: Run) -> dict[str, list[PortProbe]]:
     """Return the results of each member's port checks, and whether the probe had opened the port itself."""
-    opened = run.results.parts(Result.PREFLIGHT_LISTENER, "opened")
+    opened = run.results.parts(Result.PREFLIGHT_LISTENER, lambda each: each["opened"])
     return {
         name: [
             {**answer, "opened": answer["port"] in opened.get(answer["peer"], [])}
-            for answer in t.cast("list[PortProbe]", (result or {}).get("ports") or [])
+            for answer in (result or {}).get("ports") or []
         ]
         for name, result in run.results.by_member(Result.PREFLIGHT_RTT).items()
     }

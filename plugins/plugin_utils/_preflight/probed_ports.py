@@ -10,6 +10,7 @@ import typing as t
 
 from ...module_utils._types.mode import Mode
 from .._run.chain import Endpoint, MemberFacts
+from .._run.client_unit import find_copied_unit
 from .._run.registered import Result
 from .._run.run import Run
 
@@ -49,13 +50,17 @@ def preflight_ports(run: Run) -> PreflightPorts:
 
 
 def _copy_ports(run: Run) -> list[int]:
-    """Return the ports from which the task's host would serve a copy. An execution client's data uses the next one."""
+    """Return the ports from which the task's host would serve a copy."""
     chain, host = run.chain, run.host
     if host != chain["seed_from"] or not _copy_targets(run):
         return []
-    port = run.settings.get("evnode_copy_port", host)
-    has_client = run.settings.get("evnode_execution_service", host) and chain["execution_rpc"].get(host)
-    return [port, port + 1] if port and has_client else [port]
+    return list_copy_ports(run)
+
+
+def list_copy_ports(run: Run) -> list[int]:
+    """Return the ports of the copy's source. An execution client's data uses the second one."""
+    port = run.settings.get("evnode_copy_port", run.chain["seed_from"])
+    return [port, port + 1] if find_copied_unit(run) else [port]
 
 
 def _copy_targets(run: Run) -> list[str]:
@@ -71,7 +76,8 @@ def copy_endpoints(run: Run) -> list[Endpoint]:
     if run.host not in _copy_targets(run):
         return []
     source = run.chain["seed_from"]
-    ports = run.results.parts(Result.PREFLIGHT_HOST, "host").get(source, {}).get("copy_ports") or []
+    host = run.results.parts(Result.PREFLIGHT_HOST, lambda each: each["host"]).get(source)
+    ports = host["copy_ports"] if host else []
     return [
         {"name": source, "address": member["address"], "port": port}
         for member in run.chain["cluster"]["members"]
@@ -82,10 +88,7 @@ def copy_endpoints(run: Run) -> list[Endpoint]:
 
 def listening_members(run: Run) -> list[MemberFacts]:
     """Return the members of the running cluster that preflight has seen listening on its Raft port."""
-    chain, hosts = run.chain, run.results.parts(Result.PREFLIGHT_HOST, "host")
+    chain, hosts = run.chain, run.results.parts(Result.PREFLIGHT_HOST, lambda each: each["host"])
     port = str((chain["old"] or chain["cluster"])["port"])
-    return [
-        member
-        for member in chain["cluster"]["members"]
-        if member["name"] in chain["raft_members"] and hosts[member["name"]].get("listening", {}).get(port)
-    ]
+    listening = [name for name, host in hosts.items() if name in chain["raft_members"] and host["listening"].get(port)]
+    return [member for member in chain["cluster"]["members"] if member["name"] in listening]

@@ -20,7 +20,9 @@ from .._findings.typed_command import typed_command
 from .._health.strays import describe_process, possible_producers
 from .._run.running_nodes import is_aggregator, value
 from .evidence import Evidence
-from .sequencer_problems import NOT_EVNODE, RESTORED_HOME, UNIT_INACTIVE, findings_of
+from .sequencer_home import RESTORED_HOME
+from .sequencer_problems import findings_of
+from .sequencer_unit import NOT_EVNODE, UNIT_INACTIVE
 
 _EXPECTED = "the unit whose node produces the chain's blocks"
 _STEPS = "See docs/reference/checks.md#no-unit"

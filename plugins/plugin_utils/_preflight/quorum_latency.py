@@ -6,8 +6,9 @@
 
 from __future__ import annotations
 
+import math
 import typing as t
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from itertools import permutations
 
@@ -52,12 +53,11 @@ def check_quorum_latency(evidence: Evidence) -> Iterator[Finding]:
         limit_ms = first_poll_ms(duration_ms(raft_timings(evidence)[SEND]))
     except TimingError:
         return  # the check ``network.check_links`` reports it
-    names = list(evidence.answering)
+    latencies = _list_commit_latencies(evidence, round_trips=2, writes=1)
     late = {
         (leader, dead): answer
-        for leader, dead in permutations(names, 2)
-        if (answer := _commit_latency(evidence, leader, [name for name in names if name not in (dead, leader)]))
-        and answer.total_ms > limit_ms
+        for leader, dead in permutations(latencies, 2)
+        if (answer := _find_quorum_latency(evidence, latencies[leader], dead)) and answer.total_ms > limit_ms
     }
     if not late:
         return
@@ -91,9 +91,8 @@ def check_block_rate(evidence: Evidence) -> Iterator[Finding]:
     work_ms = 0 if evidence.migrated else 1000 * (evidence.sequencer["node"]["work_s"] or 0)
     if work_ms > 1000 * evidence.block_time_s:
         return  # replication is not the cause: see ``block-time-missed``
-    for leader in evidence.answering:
-        followers = [name for name in evidence.answering if name != leader]
-        commit = _commit_latency(evidence, leader, followers, round_trips=1, writes=_FLUSHES_PER_COMMIT)
+    for leader, latencies in _list_commit_latencies(evidence, round_trips=1, writes=_FLUSHES_PER_COMMIT).items():
+        commit = _find_quorum_latency(evidence, latencies)
         if commit and (needed_ms := _COMMITS_PER_BLOCK * commit.total_ms + work_ms) > block_ms:
             found = (
                 f"about {1000 / needed_ms:.2g} blocks/s instead of {1000 / block_ms:.3g}, with an RTT of "
@@ -102,35 +101,43 @@ def check_block_rate(evidence: Evidence) -> Iterator[Finding]:
             yield SLOW_REPLICATION(leader, f"a block time of {block_ms:g} ms", found)
 
 
-def _commit_latency(
-    evidence: Evidence, leader: str, followers: list[str], *, round_trips: int = 2, writes: int = 1
+def _list_commit_latencies(evidence: Evidence, *, round_trips: int, writes: int) -> dict[str, list[CommitLatency]]:
+    """Return for each member as the leader the latencies of the followers that were measured, lowest first."""
+    write_times, rtts = _list_write_times_ms(evidence), _list_min_rtts_ms(evidence)
+    latencies: dict[str, list[CommitLatency]] = {name: [] for name in write_times}
+    for leader, follower in permutations(write_times, 2):
+        rtt_ms = rtts.get(frozenset((leader, follower)))
+        if rtt_ms is not None:
+            write_ms = max(write_times[leader], write_times[follower])
+            total_ms = round_trips * rtt_ms + writes * write_ms
+            latencies[leader].append(CommitLatency(total_ms, follower, rtt_ms, write_ms))
+    return {leader: sorted(answers) for leader, answers in latencies.items()}
+
+
+def _find_quorum_latency(
+    evidence: Evidence, latencies: Sequence[CommitLatency], dead: str | None = None
 ) -> CommitLatency | None:
     """Return the latency of the follower that completes a leader's quorum. None if too few were measured."""
-    answers = []
-    for follower in followers:
-        rtt_ms = _min_rtt_ms(evidence, leader, follower)
-        if rtt_ms is not None:
-            write_ms = max(_write_ms(evidence, leader), _write_ms(evidence, follower))
-            answers.append(CommitLatency(round_trips * rtt_ms + writes * write_ms, follower, rtt_ms, write_ms))
+    answers = [answer for answer in latencies if answer.follower != dead]
     needed = quorum(len(evidence.members)) - 1
-    return sorted(answers)[needed - 1] if 0 < needed <= len(answers) else None
+    return answers[needed - 1] if 0 < needed <= len(answers) else None
 
 
-def _write_ms(evidence: Evidence, name: str) -> float:
-    """Return a member's write latency. A disk that ``slow-disk`` refuses counts as 0, so that it is reported once."""
-    write_ms = float(evidence.answering[name]["sync_ms"] or 0)
+def _list_write_times_ms(evidence: Evidence) -> dict[str, float]:
+    """Return each member's write latency. A disk that ``slow-disk`` refuses counts as 0, so it is reported once."""
+    limit_ms = math.inf
     with suppress(TimingError):
-        if write_ms > write_limit_ms(evidence):
-            return 0.0
-    return write_ms
+        limit_ms = write_limit_ms(evidence)
+    times = {name: float(host["sync_ms"] or 0) for name, host in evidence.answering.items()}
+    return {name: 0.0 if write_ms > limit_ms else write_ms for name, write_ms in times.items()}
 
 
-def _min_rtt_ms(evidence: Evidence, one: str, other: str) -> float | None:
-    """Return the minimum RTT between two members. The other samples may be inflated by a busy host."""
-    times = [
-        float(peer["min_ms"])
-        for source, target in ((one, other), (other, one))
-        for peer in evidence.rtt.get(source) or []
-        if peer["peer"] == target and peer["min_ms"] is not None
-    ]
-    return min(times, default=None)
+def _list_min_rtts_ms(evidence: Evidence) -> dict[frozenset[str], float]:
+    """Return the minimum RTT of each pair of members. The other samples may be inflated by a busy host."""
+    rtts: dict[frozenset[str], float] = {}
+    for source, peers in evidence.rtt.items():
+        for peer in peers or []:
+            if peer["min_ms"] is not None:
+                pair = frozenset((source, peer["peer"]))
+                rtts[pair] = min(float(peer["min_ms"]), rtts.get(pair, math.inf))
+    return rtts

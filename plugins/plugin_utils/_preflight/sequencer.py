@@ -208,19 +208,21 @@ def _check_settings(evidence: Evidence, profile: Profile, name: str) -> Iterator
 
 FORCED_INCLUSION = declare_rule(
     "forced-inclusion",
+    BLOCK,
     WARN,
     why="A member that becomes the leader again first reads every DA height since it was last the leader, one per "
     "block time, and produces no blocks until it is done. After a day this takes hours. If the DA layer's block time "
     "is not longer than the chain's, it never finishes. The same applies to the original sequencer after a rollback. "
-    "A full node that keeps the setting may reject the blocks of a cluster that does not have it.",
+    "A full node that keeps the setting may reject the blocks of a cluster that does not have it. "
+    "It is a warning for an existing cluster, and with `evnode_accept_forced_inclusion`.",
     evidence="`da.forced_inclusion_namespace`, `node.block_time` and `da.block_time`.",
-    remedy="plan for this downtime after a failover or a rollback, or remove da.forced_inclusion_namespace from all "
-    "nodes of the chain, including full nodes",
+    remedy="remove da.forced_inclusion_namespace from all nodes of the chain, including full nodes. Or accept this "
+    "downtime after a failover or a rollback with evnode_accept_forced_inclusion: true in the inventory",
 )
 
 
 def _check_forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> Iterator[Finding]:
-    """Warn if forced inclusion is on.
+    """Report that forced inclusion is on.
 
     A member that becomes leader again first reads every DA height since it last led, and produces no blocks until then.
     """
@@ -236,4 +238,9 @@ def _check_forced_inclusion(evidence: Evidence, profile: Profile, name: str) -> 
         f"{key} is set. A member that becomes the leader again after a day {delay} (block time {block_s:g} s, "
         f"DA block time {da_block_s:g} s)"
     )
-    yield FORCED_INCLUSION(name, "block production that continues after a failover", consequence)
+    expected = "block production that continues after a failover"
+    if evidence.accepts_forced_inclusion:
+        remedy = "plan for this downtime after a failover or a rollback"
+        yield FORCED_INCLUSION(name, expected, consequence, remedy, severity=WARN)
+    else:
+        yield FORCED_INCLUSION(name, expected, consequence, severity=evidence.severity_of_damage)

@@ -35,20 +35,21 @@ def read_ignored_headers(run: Run) -> dict[str, tuple[int, int]]:
 
 def refuse_other_nodes(run: Run) -> None:
     """Raise BackupError if a reachable host produces blocks, could start to, or belongs to the cluster."""
-    for name, survey in run.results.by_member(Result.RESTORE_SURVEY).items():
+    for name in run.names:
+        host = run.results.get(Result.RESTORE_SURVEY, name) or {}
         is_target = name == run.sequencer
-        if not is_target and (survey or {}).get("unreachable"):
+        if not is_target and host.get("unreachable"):
             continue
-        if reason := reason_of(survey):
+        if reason := reason_of(host):
             raise BackupError(f"Cannot tell whether {name} runs a node: {reason}. Fix this, and run again")
-        if survey["mode"] in (Mode.RAFT, Mode.LOST):
+        if host["mode"] in (Mode.RAFT, Mode.LOST):
             raise BackupError(
                 f"{name} still belongs to the cluster, and its blocks may be newer than the backup. Recover from it "
                 "instead (docs/troubleshoot/outage.md#quorum-lost), or wipe that host"
             )
         # The host itself decides whether its unit is that of an interrupted restore.
-        has_unit = not is_target and survey["mode"] in (Mode.SINGLE, Mode.UNMANAGED)
-        if producers := [*survey["producers"], *(["the node's unit"] if has_unit else [])]:
+        has_unit = not is_target and host["mode"] in (Mode.SINGLE, Mode.UNMANAGED)
+        if producers := [*host["producers"], *(["the node's unit"] if has_unit else [])]:
             raise BackupError(
                 f"{name} has a node that can produce blocks: {', '.join(producers)}. A second sequencer would "
                 "double-sign. Stop that node and remove it, or keep it as the sequencer instead of restoring"
@@ -97,11 +98,7 @@ def describe_sync(run: Run, sync: Sync) -> list[str]:
         + (f"agrees, at height {node['height']}" if node["height"] else f"FAILED: {node['error']}")
         for node in sync["full_nodes"]
     ]
-    unreachable = [
-        name
-        for name, survey in run.results.by_member(Result.RESTORE_SURVEY).items()
-        if (survey or {}).get("unreachable")
-    ]
+    unreachable = list(run.results.parts(Result.RESTORE_SURVEY, lambda each: each["unreachable"]))
     ignored = read_ignored_headers(run).values()
     block_hash = f" (hash {sync['hash']})" if sync["hash"] else ""
     return [
@@ -139,7 +136,8 @@ def require_confirmation(run: Run, sync: Sync, signer_address: str | None, halt_
     if not any(node["height"] for node in sync["full_nodes"]):
         risks["full_nodes"] = (
             "No full node confirmed the height, and full nodes can have blocks that were never published. Set "
-            "evnode_restore_full_nodes to their RPC addresses, and run again."
+            "evnode_restore_full_nodes to their RPC addresses, and run again. If none has survived, see "
+            "docs/operate/backup.md#without-a-full-node."
         )
     if height < halt_height:
         risks["halt"] = (

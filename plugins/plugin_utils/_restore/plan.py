@@ -20,29 +20,34 @@ from ...module_utils._member.secret_files import MAX_FILE_BYTES
 from ...module_utils._node import flags, signer
 from ...module_utils._node.da_client import DaSettings
 from ...module_utils._node.host_address import rewrite_for_host
+from ...module_utils._records.node import node_record
 from ...module_utils._system import unit_file, unit_writer
 from ...module_utils._system.host_port import host_of
 from ...module_utils._system.json_text import parse_json
 from ...module_utils._system.paths import CONFIG_DIR, MARK
 from ...module_utils._types.profile import Profile, SettingFacts
 from .._config import effective, member_files, signer_file
-from .._config.backup_config import GENESIS, SIGNER, VARIABLES, file_names, variable_files
+from .._config.backup_config import GENESIS, JWT, SIGNER, VARIABLES, file_names, list_masked, variable_files
 from .._config.desired import carried_overrides
 from .._config.original import Original, without_generated
-from .._config.secret_files import SecretFile, secret_files
-from .._config.snapshot import APPLICATION_FLAGS, Snapshot
+from .._config.secret_files import SecretFile, root_paths, secret_files
+from .._config.snapshot import Snapshot
 from .._config.sources import inventory_inputs
 from .._run.run import Run, cluster_suffix
 from .._run.running_nodes import instrumentation_ports
-from . import gate, tampering
-from .source import Source, confirmed_overrides
+from . import gate, software, tampering
+from .inputs import Missing
+from .source import Source, confirmed_overrides, is_adopted_file
 
 _MAX_COPY_TIMEOUT_S = 10**6
 _MAX_MEMBERS = 16
 
 
 class Restore(t.NamedTuple):
-    """The plan for the host, two options of the module secret_files, and the address of the signing key."""
+    """The plan for the host, two options of the module secret_files, and the address of the signing key.
+
+    The plan is incomplete if anything is ``missing``.
+    """
 
     plan: Plan
     files: list[Mapping[str, object]]
@@ -50,18 +55,19 @@ class Restore(t.NamedTuple):
     signer_address: str | None
     halt_height: int = 0
     """The chain's last block, if the backup was written during a halt."""
+    missing: Missing = Missing()
 
 
 def build_restore(run: Run, source: Source) -> Restore:
-    """Raises BackupError for a missing or wrong input."""
+    """Raises BackupError for a wrong input."""
     manifest, address = source.manifest, run.addresses[run.sequencer]
     given, overrides = _read_given_secrets(run, source), confirmed_overrides(run)
     _refuse_changed_backup(run, source, given)
     contents = {**source.files, **given}
-    _require_secrets(source, contents)
+    is_trusted = bool(source.backup_id) and not tampering.is_waived(run)
     node = _with_genesis(manifest["node"], contents[GENESIS], manifest.get("chain_id"))
     signer_address = _check_signer(source, node, contents)
-    if signer_address:
+    if signer_address and "passphrase" in contents:
         _check_passphrase(contents, given)
     node["binary_sha256"] = _binary_checksum(run, node.get("binary_sha256") if source.backup_id else None)
 
@@ -69,7 +75,6 @@ def build_restore(run: Run, source: Source) -> Restore:
     old_address = host_of(str(old_settings.get("raft.raft_addr"))) or address
     modes = _build_modes(run, source, node, old_address)
     single = modes["single"]
-    _refuse_masked_values(single)
     for snapshot in modes.values() if source.backup_id else ():
         tampering.require_checked_paths(node, snapshot, run.settings.get("evnode_application_flags") or [])
     settings = single.settings()
@@ -107,8 +112,50 @@ def build_restore(run: Run, source: Source) -> Restore:
         is_binary_name_confirmed=_is_binary_name_confirmed(run, node),
         node_ports=_list_node_ports(settings) if run.settings.get("evnode_client_proxy") else None,
         ignored_headers=list(gate.read_ignored_headers(run).values()),
+        software=software.plan_software(run, source, contents, is_trusted=is_trusted),
+        address=address,
     )
-    return Restore(plan, files, _root_paths(source, overrides), signer_address, int(manifest.get("halt_height") or 0))
+    missing = _find_missing(run, source, contents, is_trusted=is_trusted)._replace(settings=list_masked(single))
+    as_root = _root_paths(source, overrides, is_trusted=is_trusted)
+    return Restore(plan, files, as_root, signer_address, int(manifest.get("halt_height") or 0), missing)
+
+
+def _find_missing(run: Run, source: Source, contents: Collection[str], *, is_trusted: bool) -> Missing:
+    """A missing checksum counts as one that matches, so that the list has nothing that it will make unnecessary."""
+    manifest, others = source.manifest, []
+    if is_trusted and not tampering.read_checksum(run):
+        others.append(tampering.CHECKSUM_INPUT)
+    if not run.settings.get("evnode_program") and not (is_trusted and software.has_binary(source)):
+        reason = software.explain_absence(source, "node binary", is_saved=software.has_binary(source))
+        others.append(f"the node binary in evnode_program{reason}")
+    if source.unusual and not is_trusted:
+        others.append(
+            "a confirmation of paths outside the usual locations, at which the restore would write as root. If they "
+            f"are correct, add them to evnode_overrides: {', '.join(source.unusual)}"
+        )
+    node, saved = manifest["node"], manifest.get("software")
+    optional = {path[1:] for path in node["member_environment_files"] if path.startswith("-")}
+    required = {name for path, name in file_names(node).items() if path not in optional}
+    has_client = bool(saved and saved["client"])
+    needs_jwt = JWT in required and JWT not in contents
+    if has_client and is_trusted:
+        required.discard(JWT)
+    return Missing(
+        others=others,
+        files=sorted(name for name in {*required, *manifest.get("required_secrets", [])} if name not in contents),
+        client_files=[name for name in software.list_client_secrets(source) if name not in contents],
+        jwt=needs_jwt and JWT not in {*required, *manifest.get("required_secrets", [])},
+        why_no_client=""
+        if has_client and is_trusted
+        else software.explain_absence(source, "client", is_saved=has_client),
+    )
+
+
+def with_jwt(restore: Restore, jwt: bytes) -> Restore:
+    """Return the restore with the node's copy of a JWT secret that the host has generated."""
+    node = restore.plan.node
+    (file,) = (file for file in secret_files(t.cast("Profile", node)) if file["path"] == node["jwt_file"])
+    return restore._replace(files=[*restore.files, {**file, "content": _encode(jwt)}])
 
 
 def _list_node_ports(settings: Mapping[str, object]) -> list[int]:
@@ -126,26 +173,30 @@ def _unit_variables(node: Profile, contents: Mapping[str, bytes]) -> dict[str, s
 
 
 def _refuse_changed_backup(run: Run, source: Source, given: Collection[str]) -> None:
-    if expected := run.settings.get("evnode_restore_sha256"):
+    if expected := tampering.read_checksum(run):
         tampering.require_checksum(source.backup_id, expected)
-    elif source.backup_id:
+    elif source.backup_id and tampering.is_waived(run):
         unverified = {name: content for name, content in source.files.items() if name not in given}
         node = source.manifest["node"]
         tampering.refuse_code_loading(node, unverified)
-        tampering.refuse_unused_key(node, given)
+        tampering.refuse_unused_key(node, [*given, *source.decrypted])
         tampering.refuse_privileged_group(node, confirmed_overrides(run))
 
 
 def _is_binary_name_confirmed(run: Run, node: Profile) -> bool:
     is_operators_name = os.path.basename(node["binary"]) == os.path.basename(run.settings.get("evnode_program"))
-    return is_operators_name or "binary" in confirmed_overrides(run) or bool(run.settings.get("evnode_restore_sha256"))
+    return is_operators_name or "binary" in confirmed_overrides(run) or bool(tampering.read_checksum(run))
 
 
-def _root_paths(source: Source, overrides: Mapping[str, str]) -> list[str]:
-    """Return the files that root may write. A manifest adds none, and those of a home were checked by discovery."""
+def _root_paths(source: Source, overrides: Mapping[str, str], *, is_trusted: bool) -> list[str]:
+    """Return the files that root may write. Discovery has checked those of a home, and of an unchanged backup."""
+    node = source.manifest["node"]
     if not source.backup_id:
-        return list(file_names(source.manifest["node"]))
+        return list(file_names(node))
     paths = [os.path.normpath(overrides[name]) for name in ("passphrase_file", "jwt_file") if name in overrides]
+    paths += [
+        path for path in root_paths({**node, "environment_files": []}) if is_trusted or is_adopted_file(node, path)
+    ]
     if "signer_path" in overrides:
         paths.append(os.path.join(os.path.normpath(overrides["signer_path"]).removesuffix(f"/{SIGNER}"), SIGNER))
     return paths
@@ -153,7 +204,10 @@ def _root_paths(source: Source, overrides: Mapping[str, str]) -> list[str]:
 
 def _read_given_secrets(run: Run, source: Source) -> dict[str, bytes]:
     directory = run.settings.get("evnode_restore_secrets")
-    names = {*file_names(source.manifest["node"]).values(), SIGNER, VARIABLES} - {GENESIS} if directory else set()
+    if not directory:
+        return {}
+    names = {*file_names(source.manifest["node"]).values(), SIGNER, JWT, VARIABLES} - {GENESIS}
+    names.update(name for name in software.list_client_secrets(source) if "/" not in name)
     contents = {}
     for path in (Path(os.path.expanduser(directory), name) for name in names):
         try:
@@ -166,17 +220,6 @@ def _read_given_secrets(run: Run, source: Source) -> dict[str, bytes]:
         except OSError as exc:
             raise BackupError(f"Cannot read {path} on the controller: {exc.strerror}") from exc
     return contents
-
-
-def _require_secrets(source: Source, contents: Mapping[str, bytes]) -> None:
-    node = source.manifest["node"]
-    optional = {path[1:] for path in node["member_environment_files"] if path.startswith("-")}
-    required = {name for path, name in file_names(node).items() if path not in optional}
-    if missing := sorted({*required, *source.manifest.get("required_secrets", [])} - contents.keys()):
-        raise BackupError(
-            f"The restore needs files that the backup does not contain: {', '.join(missing)}. Put them into a "
-            "directory on the controller, and set evnode_restore_secrets to it"
-        )
 
 
 def _with_genesis(node: Profile, content: bytes, chain_id: str | None) -> Profile:
@@ -195,7 +238,7 @@ def _with_genesis(node: Profile, content: bytes, chain_id: str | None) -> Profil
 
 def _check_signer(source: Source, node: Profile, contents: Mapping[str, bytes]) -> str | None:
     """Return the address of the signing key, None for a KMS. The synced node's proposer is checked later."""
-    if not node["signer"]["path"]:
+    if not node["signer"]["path"] or SIGNER not in contents:
         return None
     address = signer.address_of(contents[SIGNER], SIGNER)
     # A chain can change its proposer. A manifest records that, but in a home only the home's own key shows it.
@@ -226,7 +269,9 @@ def _check_passphrase(contents: Mapping[str, bytes], given: Collection[str]) -> 
 def _binary_checksum(run: Run, backed_up: str | None) -> str:
     binary, stated = run.settings.get("evnode_program"), run.settings.get("evnode_program_sha256").lower()
     found = str(stated)
-    if "://" not in binary:
+    if not binary:
+        binary, found = "The backup's binary", backed_up or found
+    elif "://" not in binary:
         digest = hashlib.sha256()
         with open(os.path.expanduser(binary), "rb") as file:
             while chunk := file.read(1 << 20):
@@ -267,16 +312,6 @@ def _build_modes(run: Run, source: Source, node: Profile, old_address: str) -> d
     return {mode: Snapshot(files.yaml, files.arguments, inputs.environment) for mode, files in built.items()}
 
 
-def _refuse_masked_values(snapshot: Snapshot) -> None:
-    masked = sorted(key for key, value in snapshot.values().items() if flags.HIDDEN in value)
-    remedies = [
-        f"{key} in {'evnode_application_flags' if key == APPLICATION_FLAGS else 'evnode_config_overrides'}"
-        for key in masked
-    ]
-    if remedies:
-        raise BackupError(f"The backup has secret settings only in masked form. Set {', and '.join(remedies)}")
-
-
 def _secret_files(node: Profile, contents: Mapping[str, bytes], *, is_backup: bool) -> list[Mapping[str, object]]:
     """Return the files with their contents. A backup's environment files move to the collection's directory."""
     names = file_names(node)
@@ -303,6 +338,7 @@ def _mode_files(node: Profile, mode: str, snapshot: Snapshot) -> list[Mapping[st
         {"path": f"{directory}/{name}", "content": _encode(content), "group": group, "mode": permissions, **owner}
         for name, content, permissions, group in (
             ("evnode.yaml", snapshot.yaml, "0640", node["group"]),
+            ("node.json", node_record(mode).encode(snapshot.node_settings()), "0640", node["group"]),
             ("args.env", arguments.encode("utf-8", "surrogateescape"), "0600", "root"),
         )
     ]
@@ -314,9 +350,4 @@ def _encode(content: bytes) -> str:
 
 def _execution_client(run: Run, node: Profile) -> tuple[str, str] | None:
     url, unit = flags.execution_url(node["application_flags"]), run.settings.get("evnode_execution_service")
-    if url and not unit:
-        raise BackupError(
-            "This is an EVM chain. Install its execution client on this host, and set evnode_execution_service to the "
-            "client's unit"
-        )
     return (unit, url) if url else None

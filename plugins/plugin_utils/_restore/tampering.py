@@ -20,6 +20,7 @@ from ...module_utils._types.profile import Profile
 from .._config.backup_config import SIGNER, variable_files
 from .._config.node_paths import node_paths
 from .._config.snapshot import Snapshot
+from .._run.run import Run
 
 # If /bin/sh is bash, SHELLOPTS=xtrace makes the unit's ExecStartPre= run the commands in PS4. The files of the AWS and
 # Google SDKs can name a command that prints credentials.
@@ -30,6 +31,21 @@ _RUNS_CODE = (
 _HOME_VALUE = re.compile(r"\bHOME\s*=(.*)")
 # sudo, polkit or a package that is installed later can grant root to these, even if the host has no such group yet.
 _PRIVILEGED_GROUPS = ("admin", "docker", "incus-admin", "libvirt", "lxd", "sudo", "wheel")
+CHECKSUM_INPUT = (
+    "the checksum that the backup run printed, in evnode_restore_sha256. A changed backup could run any code, and send "
+    "your secrets elsewhere. If you have no checksum, and nobody else could write to the backup, set it to none"
+)
+
+
+def read_checksum(run: Run) -> str:
+    """Return the checksum that the backup must have, empty if the operator has none."""
+    checksum = str(run.settings.get("evnode_restore_sha256")).strip().lower()
+    return "" if checksum == "none" else checksum
+
+
+def is_waived(run: Run) -> bool:
+    """Return whether the operator has chosen to restore a backup without its checksum."""
+    return str(run.settings.get("evnode_restore_sha256")).strip().lower() == "none"
 
 
 def require_checksum(backup_id: str | None, expected: str) -> None:
@@ -38,7 +54,7 @@ def require_checksum(backup_id: str | None, expected: str) -> None:
             f"evnode_restore_sha256 is set, but the directory in evnode_restore_from has no {CHECKSUMS}. Correct that "
             "path, or remove the checksum to restore from a node home"
         )
-    if backup_id != expected.lower():
+    if backup_id != expected:
         raise BackupError(
             f"The backup's {CHECKSUMS} has the SHA-256 {backup_id}, but evnode_restore_sha256 is {expected}. This is "
             "another backup, or it was changed. Fetch the backup for which that checksum was printed"
@@ -70,8 +86,8 @@ def refuse_unused_key(node: Profile, given: Collection[str]) -> None:
     """With a KMS signer, the backup's settings can make the node send a file, such as the passphrase, to any URL."""
     if SIGNER in given and not node["signer"]["path"]:
         raise BackupError(
-            f"evnode_restore_secrets contains {SIGNER}, but the backup's node uses no key file. If the chain signs "
-            "with a KMS, move that file away. Otherwise use another backup"
+            f"The secrets include {SIGNER}, but the backup's node uses no key file. If the chain signs with a KMS, "
+            "remove that file from evnode_restore_secrets. Otherwise use another backup"
         )
 
 

@@ -56,7 +56,7 @@ ACTIONS: Mapping[str, Action] = {
         before_inventory_edit=True,
     ),
     "adopt": _WITHOUT_CLUSTER,
-    "backup": Action(needs_membership=False, unreachable=Absence.DOWN, in_maintenance=Absence.DOWN, during_halt=True),
+    "backup": Action(unreachable=Absence.DOWN, in_maintenance=Absence.DOWN, during_halt=True),
     "restore": _WITHOUT_CLUSTER,
     "lead": _IF_SPARE,
     "restart": _IF_SPARE,

@@ -15,7 +15,7 @@ ChainState = t.Literal["single", "committed", "cluster", "regroup", "replace", "
 Seed = t.Literal["follow", "copy"]
 
 
-class Reference(t.TypedDict):
+class SequencerChoice(t.TypedDict):
     """The variable ``discovery_reference``: the member that has the role of the sequencer host in this run.
 
     ``inventory``: it is the host in evnode_sequencer. ``stand-in``: that host is down, and this one only supplies
@@ -87,6 +87,13 @@ class OutdatedSequencer(t.TypedDict):
     remedy: str
 
 
+class Removals(t.TypedDict):
+    """The removed ``members`` of ``cluster`` that lose their signing key in this run, with their Raft addresses."""
+
+    cluster: Cluster
+    members: t.Mapping[str, str]
+
+
 class ChainFacts(t.TypedDict):
     """The variable ``discovery_chain``.
 
@@ -102,7 +109,9 @@ class ChainFacts(t.TypedDict):
     members that this run works without. ``hosts_without_config``: members whose configuration was removed.
     ``starting``: members of an existing cluster whose node has to be started or enabled. ``joining``: hosts that become
     members. ``seed``: ``follow``, or ``copy`` with ``seed_from`` as the source. ``installed``: the values of settings
-    that the inventory leaves unset.
+    that the inventory leaves unset. ``execution_units``: the execution clients that were found.
+    ``client_copy_problem``: why a copy cannot include their data, empty if it can.
+    ``to_upgrade``: members whose unit and services the upgrade step replaces.
     """
 
     run: str
@@ -114,6 +123,7 @@ class ChainFacts(t.TypedDict):
     cluster: Cluster
     old: Cluster | None
     taken_out: t.Mapping[str, str]
+    removals: Removals | None
     peer_ids: t.Mapping[str, str]
     unread: t.Mapping[str, str]
     down: t.Sequence[str]
@@ -128,11 +138,14 @@ class ChainFacts(t.TypedDict):
     waiting: t.Sequence[str]
     starting: t.Sequence[str]
     joining: t.Sequence[str]
+    to_upgrade: t.Sequence[str]
     away: int
     seed: t.Literal[Seed, ""]
     seed_from: str
     installed: t.Mapping[str, bool | int]
     execution_rpc: t.Mapping[str, str]
+    execution_units: t.Mapping[str, str]
+    client_copy_problem: str
     secrets: t.Sequence[t.Mapping[str, object]]
     secret_root_paths: t.Sequence[str]
     secret_sources: t.Sequence[str]

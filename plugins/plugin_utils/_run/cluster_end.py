@@ -15,8 +15,8 @@ from collections.abc import Mapping, Sequence
 from ...module_utils._node.quorum import quorum
 from ...module_utils._types.mode import Mode
 from .chain import OutdatedSequencer
+from .identity import cluster_suffix
 from .members import Host
-from .run import cluster_suffix
 
 ALONE = (Mode.SINGLE, Mode.UNMANAGED)
 """The modes of a single sequencer."""
@@ -81,7 +81,8 @@ def find_cluster_end(hosts: Mapping[str, Host], ids: Mapping[str, str]) -> Clust
     ]
     if witnesses:
         targets = [name for name in witnesses if hosts[name].mode in ALONE]
-        targets += [names.get(target, target) for name in witnesses if (target := hosts[name].rolled_back_to)]
+        # A host that is down cannot say which node ID it had, and may have another name by now.
+        targets += [names[target] for name in witnesses if (target := hosts[name].rolled_back_to) in names]
         return ClusterEnd(witnesses, unseen, is_certain=True, sequencer=next(iter(targets), None))
     left = [name for name, host in current.items() if host.mode == Mode.FOLLOWER and not host.rejoins_after]
     if left and unseen and not has_quorum:

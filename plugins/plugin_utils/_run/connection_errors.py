@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import re
 
+from .._findings.typed_command import is_job
+
 # ssh prints a frame around this, and the command that removes the old key.
 _OTHER_KEY = "REMOTE HOST IDENTIFICATION HAS CHANGED"
 _OLD_ENTRY = re.compile(r"ssh-keygen\b[^\n]*?-R\s+[\"']?([^\s\"']+)")
@@ -26,6 +28,9 @@ _DISK_FULL = re.compile(r"No space left on device|Disk quota exceeded")
 
 def simplify_error(message: str) -> str:
     """Return the message, or a shorter one for a cause that many hosts share."""
+    if is_job() and (_OTHER_KEY in message or _UNKNOWN_KEY in message):
+        state = "has changed" if _OTHER_KEY in message else "is unknown"
+        return f"its SSH host key {state}. For a new or reinstalled host, see awx/README.md#host-keys"
     if _OTHER_KEY in message:
         entry = _OLD_ENTRY.search(message)
         command = f"ssh-keygen -R {entry[1]}" if entry else "ssh-keygen -R ADDRESS"

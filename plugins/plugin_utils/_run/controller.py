@@ -6,10 +6,19 @@
 
 from __future__ import annotations
 
+import getpass
 import socket
+from collections.abc import Mapping
 from pathlib import Path
 
 from ...module_utils._system.procfs import stat_fields
+
+
+def find_owner(variables: Mapping[str, object]) -> tuple[str, str]:
+    """Return who has started this run, and where. In AWX, account and host would be those of a container."""
+    if job := variables.get("awx_job_id"):
+        return str(variables.get("awx_user_name") or "a schedule"), f"AWX job {job}"
+    return getpass.getuser(), socket.gethostname()
 
 
 def identity(pid: int, proc: Path = Path("/proc")) -> str:

@@ -14,6 +14,7 @@ from ...module_utils._system.systemd import STOPPED_STATES
 from ...module_utils._types.profile import Profile
 from ...module_utils._types.status import Halt
 from .._findings.typed_command import make_literal, typed_command
+from .former_names import rename_in_halt
 from .registered import Result
 from .run import Run
 
@@ -22,7 +23,8 @@ _MAX_CHAIN_ID_LENGTH = 200
 
 def read_halts(run: Run) -> dict[str, Halt]:
     """Return the record of each member that was halted at discovery."""
-    return {name: halt for name, halt in run.results.parts(Result.DISCOVERY_SELF, "halt").items() if halt}
+    halts = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["halt"])
+    return {name: rename_in_halt(halt, run.roster.current_names) for name, halt in halts.items()}
 
 
 def _read_chain_id(profiles: Mapping[str, Profile]) -> str:

@@ -10,20 +10,23 @@ from collections.abc import Mapping, Sequence
 
 from ...module_utils._types.status import Maintenance
 from .._findings.typed_command import typed_command
+from .former_names import rename_in_maintenance
 from .registered import Result
 from .run import Run
 
 
-def list_in_maintenance(names: Sequence[str], readings: Mapping[str, Maintenance]) -> list[str]:
+def list_in_maintenance(names: Sequence[str], records: Mapping[str, Maintenance]) -> list[str]:
     """A host that was read knows best. For another one, the record of any member counts."""
-    recorded = {name for reading in readings.values() for name in reading["members"]}
-    return [name for name in names if (readings[name]["is_on"] if name in readings else name in recorded)]
+    recorded = {name for record in records.values() for name in record["members"]}
+    return [name for name in names if (records[name]["is_on"] if name in records else name in recorded)]
 
 
 def in_maintenance(run: Run) -> list[str]:
     """Return the members that were in maintenance at discovery."""
-    readings = run.results.parts(Result.DISCOVERY_SELF, "maintenance")
-    return list_in_maintenance(run.names, {name: reading for name, reading in readings.items() if reading})
+    recorded = run.results.parts(Result.DISCOVERY_SELF, lambda each: each["maintenance"])
+    current = run.roster.current_names
+    records = {name: rename_in_maintenance(record, current) for name, record in recorded.items()}
+    return list_in_maintenance(run.names, records)
 
 
 def resume_command(name: str) -> str:

@@ -14,6 +14,7 @@ from types import MappingProxyType
 from ...module_utils._types.mode import Mode
 from .._findings.typed_command import typed_command
 from .maintenance import resume_command
+from .module_results import SequencerInfo
 from .run import Run
 
 
@@ -53,7 +54,7 @@ def classify_members(
     return {name: classify_member(discovered.get(name) or {}, lagging.get(name)) for name in names}
 
 
-def classify_member(discovered: Mapping[str, t.Any], lag: str | None = None) -> Condition:
+def classify_member(discovered: SequencerInfo, lag: str | None = None) -> Condition:
     if not discovered.get("sequencer"):
         return Condition(MemberState.UNREACHABLE)
     mode = discovered["sequencer"]["mode"]
@@ -63,7 +64,7 @@ def classify_member(discovered: Mapping[str, t.Any], lag: str | None = None) -> 
         return Condition(MemberState.UNWRITABLE, discovered["write_problem"])
     if mode == Mode.FOLLOWER:
         return Condition(MemberState.REBUILDING)
-    if (discovered.get("maintenance") or {}).get("is_on"):
+    if (maintenance := discovered.get("maintenance")) and maintenance["is_on"]:
         return Condition(MemberState.IN_MAINTENANCE)
     if discovered.get("halt"):
         return Condition(MemberState.HALTED)

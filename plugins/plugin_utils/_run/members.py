@@ -54,7 +54,7 @@ class Host(t.NamedTuple):
     ``cluster``: number of the newest cluster that it has been a member of, 0 for none. ``membership``: Raft address of
     each member of that cluster by node id. ``is_running``: whether its unit is active. ``was_handed_over``: whether it
     took part in a handover. ``leads``: whether its node leads the cluster, None if it is in none or did not answer.
-    For the other fields, see ``Standing``.
+    For the other fields, see ``LastCluster``.
     """
 
     mode: str | None = None
@@ -210,7 +210,7 @@ def compare_membership(
         name, node_id, address = str(member["name"]), str(member["node_id"]), str(member["raft_address"])
         raft_address = membership.pop(node_id, None)
         if raft_address is None:
-            differences.append(f"{name} ({node_id}) is not a member of the cluster.")
+            differences.append(f"{name} is not a member of the cluster.")
         elif _normalize_address(raft_address) != _normalize_address(address):
             readdressed.append(name)
             differences.append(

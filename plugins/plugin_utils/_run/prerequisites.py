@@ -51,7 +51,7 @@ class Situation(t.NamedTuple):
         """Return the situation that discovery has found."""
         profiles = run.profiles
         hosts = hosts_from({name: profiles.get(name) for name in (*run.names, *run.lost)})
-        ids = {**{name: name for name in run.lost}, **run.ids}
+        ids = run.roster.ids
         size = max((len(host.membership) for host in hosts.values()), default=0)
         return cls(hosts, profiles, ids, run.inventory_sequencer, size, list(read_halts(run)), in_maintenance(run))
 

@@ -25,7 +25,9 @@ from ansible.vars.manager import VariableManager
 
 from ...module_utils._system.errors import HaError
 from .._findings.typed_command import typed_command
+from . import backup_vault
 from .actions import ACTIONS
+from .decision_results import Request
 from .rules import RULES
 from .run import Run
 from .specs import PASSED_ON, SettingError, describe_unknown_setting, specs
@@ -38,23 +40,16 @@ _TAGS = STAGES | {*ACTIONS, "prepare"}
 _SPECIAL = frozenset({"all", "always", "never", "tagged", "untagged"})
 # Molecule passes these to --skip-tags in every run.
 _MOLECULE = frozenset({"molecule-notest", "notest", "molecule-idempotence-notest"})
+_ACCEPT_UNKNOWN_SETTINGS = frozenset({"status", "preflight", "plan", "verify", "repair", "rollback"})
+"""These runs change nothing, or end an outage. They report the setting."""
 _MIN_SIMILARITY = 0.7
 _UNIT = re.compile(r"[A-Za-z0-9:_.@\\-]*")
 _HOST_AND_PORT = re.compile(r"([A-Za-z0-9_.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}")
 _COLLECTION = Path(__file__).resolve().parents[3]
 
 
-class Request(t.TypedDict):
-    tags: t.Sequence[str]
-    facts: bool
-    plans_alone: bool
-    warning: str
-    single_run_settings: t.Sequence[str]
-    lost: t.Sequence[str]
-
-
 def request(run: Run) -> Verbatim[Request]:
-    """Return ``tags``, the stages or the action to run (``all`` by default), and a ``warning``.
+    """Return ``tags``, the stages or the action to run (``all`` by default).
 
     ``facts``: whether settings use host facts, which then have to be gathered. ``plans_alone``: whether only the tag
     ``plan`` was given, which includes preflight. ``single_run_settings``: settings in the inventory that are meant for
@@ -69,37 +64,42 @@ def request(run: Run) -> Verbatim[Request]:
     # A playbook that imports this one may have put its own tag on all tasks.
     inherited = run.tags.of_task - _TAGS - _SPECIAL
     _refuse_unknown_tags((requested_tags | (skipped - _MOLECULE)) - _TAGS - _SPECIAL - inherited)
-    verbs = sorted(requested_tags.intersection(ACTIONS) - skipped)
-    if len(verbs) > 1:
-        named = " and ".join(verbs)
-        raise HaError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")
-    if verbs == ["repair"] and (stages := sorted(requested_tags & {*STAGES, "prepare", "all", "tagged"})):
-        raise HaError(f"The tags repair and {stages[0]} cannot be combined. Run repair alone. Nothing was changed.")
+    verbs = sorted(requested_tags.intersection(ACTIONS))
+    _refuse_combinations(run, verbs, inherited)
+    tags = requested_tags & (_TAGS | {"all", "tagged"}) or ({"all"} if requested_tags & inherited else set())
     given = load_extra_vars(DataLoader())  # as Ansible has read them at the start of this run
-    _refuse_unknown_settings(given)
+    _refuse_unknown_settings(run, given, tags - skipped)
     _refuse_wrong_types(run)
+    if tags:
+        _refuse_unused_settings(run, verbs, given)
     if verbs == ["lead"]:
         _refuse_successor(run)
     _refuse_wrong_members(run, verbs, given)
     if verbs == ["rollback"]:
         _refuse_wrong_target(run)
-    _refuse_incomplete_rotation(run, verbs, given)
-    _refuse_incomplete_restore(run, verbs, given)
-    _refuse_incomplete_upgrade(run, verbs, given)
+    if verbs == ["rotate"]:
+        _refuse_incomplete_rotation(run)
+    if verbs == ["backup"] and backup_vault.read_choice(run) is backup_vault.Choice.ENCRYPTED:
+        backup_vault.select_password()
+    if verbs == ["restore"]:
+        _refuse_incomplete_restore(run)
+    if verbs == ["restart"]:
+        _refuse_incomplete_upgrade(run, given)
+        _refuse_unbound_upgrade(run)
     if not verbs:
         _refuse_old_ansible()
         _refuse_unknown_members(run)
+        _refuse_incomplete_rpc_address(run)
     if (
         verbs in ([], ["repair"], ["status"])
         and run.settings.get("evnode_monitoring_dir")
-        and not run.settings.get("evnode_watch_port")
+        and not run.settings.wanted("evnode_watch_port")
     ):
         raise HaError(
             "evnode_monitoring_dir needs the members' metrics. Set evnode_watch_port, or remove evnode_monitoring_dir "
             "to end the monitoring. Nothing was changed."
         )
     _refuse_unit_names(run)
-    tags = requested_tags & (_TAGS | {"all", "tagged"}) or ({"all"} if requested_tags & inherited else set())
     # The plan computes its figures from the measurements of preflight.
     plans_alone = tags - skipped == {"plan"} and "preflight" not in skipped
     if plans_alone:
@@ -118,10 +118,45 @@ def request(run: Run) -> Verbatim[Request]:
         "tags": sorted(tags),
         "facts": facts,
         "plans_alone": plans_alone,
-        "warning": " ".join(f"{notice}." for notice in run.settings.outdated),
         "single_run_settings": single_run_settings,
-        "lost": _lost_members(run) if verbs == ["rollback"] else [],
+        "lost": run.settings.get("evnode_rollback_lost") if verbs == ["rollback"] else [],
     }
+
+
+def _refuse_combinations(run: Run, verbs: list[str], inherited: set[str]) -> None:
+    """Raise HaError unless an action is all that the tags select. It would run beside a stage, even beside the plan."""
+    if len(verbs) > 1:
+        named = " and ".join(verbs)
+        raise HaError(f"The tags {named} cannot be combined. Run them one at a time. Nothing was changed.")
+    if not verbs:
+        return
+    (verb,) = verbs
+    if verb in run.tags.skipped:
+        raise HaError(f"--skip-tags {verb} cannot be used with the action {verb}. Remove one. Nothing was changed.")
+    # An importing playbook's tag selects every stage, but a repair imports none.
+    selecting = {*STAGES, "prepare", "all", "tagged", *(() if verb == "repair" else inherited)}
+    typed = set(run.variable("ansible_run_tags") or ()) - ({"all"} if run.variable("playbook_tags") else set())
+    if stages := sorted(typed & selecting):
+        preview = f" To preview it, run {typed_command(verb)} --check" if verb != "status" else ""
+        raise HaError(
+            f"The tags {verb} and {stages[0]} cannot be combined. Nothing was changed. Run {verb} alone.{preview}"
+        )
+
+
+def _refuse_unused_settings(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
+    """Raise HaError for an action's setting after -e, if this run would do something else and report success."""
+    # An earlier job of an AWX workflow passes on who led then. A survey passes its unanswered questions too.
+    passed_on = {"evnode_leader"} if "evnode_summary" in given else set()
+    for setting, rules in RULES.items():
+        if not rules.actions or setting not in given.keys() - passed_on or set(verbs) & set(rules.actions):
+            continue
+        if run.settings.get(setting) != specs()[setting]["default"]:
+            halted = setting in ("evnode_execution_program", "evnode_execution_chain_file") and verbs == ["resume"]
+            hint = " During a halt, see docs/operate/halt.md#upgrade-during-the-halt." if halted else ""
+            raise HaError(
+                f"{setting} has no effect in this run. Nothing was changed.{hint} Remove it, or use it with "
+                f"{typed_command(rules.actions[0])}"
+            )
 
 
 def _refuse_successor(run: Run) -> None:
@@ -138,22 +173,8 @@ def _refuse_successor(run: Run) -> None:
 
 
 def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise HaError unless the settings that choose members name some, in a run that uses them."""
+    """Raise HaError unless the settings that choose members name some."""
     members = ", ".join(run.names)
-    for verb, setting in (
-        ("restart", "evnode_restart"),
-        ("restart", "evnode_repair_da"),
-        ("rebuild", "evnode_rebuild"),
-        ("maintenance", "evnode_maintenance"),
-        ("halt", "evnode_halt"),
-        ("remove", "evnode_uninstall"),
-        ("rollback", "evnode_rollback_to"),
-        ("rollback", "evnode_rollback_lost"),
-    ):
-        if verbs in ([], ["repair"]) and setting in given and run.settings.get(setting):
-            raise HaError(
-                f"{setting} has no effect in this run. Use it with {typed_command(verb)} instead. Nothing was changed."
-            )
     if verbs == ["repair"] and "evnode_wiped" in given and (wiped := run.settings.get("evnode_wiped")):
         raise HaError(
             f"repair replaces no host. Nothing was changed. To replace it, run {typed_command(evnode_wiped=wiped)}"
@@ -179,13 +200,10 @@ def _refuse_wrong_members(run: Run, verbs: list[str], given: Mapping[str, t.Any]
         )
 
 
-def _lost_members(run: Run) -> list[str]:
-    return [name.strip() for name in run.settings.get("evnode_rollback_lost")]
-
-
 def _refuse_wrong_target(run: Run) -> None:
     """Raise HaError unless a rollback has one target that is not lost. No run picks one by itself."""
-    target, trust, lost = run.settings.rollback_target, run.settings.get("evnode_rollback_trust"), _lost_members(run)
+    target, trust = run.settings.rollback_target, run.settings.get("evnode_rollback_trust")
+    lost = run.settings.get("evnode_rollback_lost")
     named = {"evnode_rollback_trust": [trust], "evnode_rollback_to": [target], "evnode_rollback_lost": lost}
     for setting, names in named.items():
         if unknown := [name for name in names if name and name not in run.names]:
@@ -205,22 +223,16 @@ def _refuse_wrong_target(run: Run) -> None:
         )
 
 
-def _refuse_incomplete_rotation(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise HaError for a rotation without a new secret or the client's unit, or a new secret without the tag."""
+def _refuse_incomplete_rotation(run: Run) -> None:
+    """Raise HaError for a rotation without a file that has a new secret."""
     passphrase, jwt = "evnode_new_passphrase_file", "evnode_new_jwt_secret_file"
     settings = [setting for setting in (passphrase, jwt) if run.settings.get(setting)]
-    if verbs != ["rotate"]:
-        if unused := [setting for setting in settings if setting in given]:
-            raise HaError(
-                f"{unused[0]} has no effect in this run. Use it with {typed_command('rotate')} instead. Nothing was "
-                "changed."
-            )
-    elif not settings:
+    if not settings:
         raise HaError(
             f"A rotation needs a file with the new secret. Set -e {passphrase}=FILE, -e {jwt}=FILE or both. For the "
             "DA token, see docs/operate/rotation.md#da-token. Nothing was changed."
         )
-    for setting in settings if verbs == ["rotate"] else ():
+    for setting in settings:
         # The message omits the value: an operator may have passed the secret itself by mistake.
         if not os.path.isfile(os.path.expanduser(run.settings.get(setting))):
             raise HaError(
@@ -229,16 +241,9 @@ def _refuse_incomplete_rotation(run: Run, verbs: list[str], given: Mapping[str, 
             )
 
 
-def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise HaError for a restore without its inputs, or a backup to restore without the tag."""
+def _refuse_incomplete_restore(run: Run) -> None:
+    """Raise HaError for a restore without its inputs."""
     source, binary = run.settings.get("evnode_restore_from"), run.settings.get("evnode_program")
-    if verbs != ["restore"]:
-        if source and "evnode_restore_from" in given:
-            raise HaError(
-                f"evnode_restore_from has no effect in this run. Use it with {typed_command('restore')} instead. "
-                "Nothing was changed."
-            )
-        return
     secrets, checksum = run.settings.get("evnode_restore_secrets"), run.settings.get("evnode_program_sha256")
     requirements = {
         "exactly one host in the group evnode_sequencer": len(run.sequencers) == 1,
@@ -246,7 +251,7 @@ def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t
         "evnode_program, the node binary: an absolute path on the controller, or a URL with evnode_program_sha256": (
             re.fullmatch("[0-9a-fA-F]{64}", checksum)
             if "://" in binary
-            else binary.startswith(("/", "~")) and os.path.isfile(os.path.expanduser(binary))
+            else not binary or (binary.startswith(("/", "~")) and os.path.isfile(os.path.expanduser(binary)))
         ),
         "a directory on the controller in evnode_restore_secrets": (
             not secrets or os.path.isdir(os.path.expanduser(secrets))
@@ -261,21 +266,21 @@ def _refuse_incomplete_restore(run: Run, verbs: list[str], given: Mapping[str, t
         )
 
 
-def _refuse_incomplete_upgrade(run: Run, verbs: list[str], given: Mapping[str, t.Any]) -> None:
-    """Raise HaError for a client binary that the run would ignore, or for an upgrade without any binary.
-
-    The AWX template for upgrades always passes the client's setting, also if it is empty.
-    """
+def _refuse_incomplete_upgrade(run: Run, given: Mapping[str, t.Any]) -> None:
+    """Raise HaError for an upgrade without any binary. Its AWX template passes the client's setting, also if empty."""
     setting = "evnode_execution_program"
-    if setting not in given:
-        return
-    if verbs != ["restart"] and run.settings.get(setting):
-        raise HaError(
-            f"{setting} has no effect in this run. Use it with {typed_command('restart')} instead. During a halt, see "
-            "docs/operate/halt.md#upgrade-during-the-halt. Nothing was changed."
-        )
-    if verbs == ["restart"] and not run.settings.get(setting) and not run.settings.get("evnode_program"):
+    if setting in given and not any(map(run.settings.get, (setting, "evnode_program", "evnode_execution_chain_file"))):
         raise HaError(f"An upgrade needs a binary. Set evnode_program, {setting} or both. Nothing was changed.")
+
+
+def _refuse_unbound_upgrade(run: Run) -> None:
+    """Raise HaError for a binary without a checksum in an AWX workflow: a file can change after the approval."""
+    for setting in ("evnode_program", "evnode_execution_program") if run.variable("awx_workflow_job_id") else ():
+        if run.settings.get(setting) and not run.settings.get(f"{setting}_sha256"):
+            raise HaError(
+                f"In a workflow, {setting} needs {setting}_sha256, because the approval applies to that checksum. "
+                "Launch the workflow again with both. Nothing was changed."
+            )
 
 
 def _refuse_unit_names(run: Run) -> None:
@@ -301,6 +306,29 @@ def _refuse_unknown_members(run: Run) -> None:
             )
 
 
+def _refuse_incomplete_rpc_address(run: Run) -> None:
+    """Raise HaError for load balancers without the RPC port, and for that port without the proxy."""
+    if members := [name for name in run.balancers if name in run.names]:
+        raise HaError(
+            f"{members[0]} is in both evnode_members and evnode_load_balancers, so its failure would take the RPC "
+            "address with it. Use a host that is not a member as the load balancer. Nothing was changed."
+        )
+    port = run.settings.get("evnode_rpc_port")
+    if run.balancers and not port:
+        raise HaError(
+            "The load balancers send their clients to evnode_rpc_port, which is 0. Remove that setting, or the hosts "
+            "in evnode_load_balancers. Nothing was changed."
+        )
+    if port and not run.settings.get("evnode_client_proxy"):
+        needs = "the group evnode_load_balancers" if run.balancers else "evnode_rpc_port"
+        raise HaError(
+            f"The client proxy is turned off, but {needs} needs it. Remove that, or 'evnode_client_proxy: false'. "
+            "Nothing was changed."
+        )
+    for name in run.balancers:
+        run.settings.get("evnode_load_balancer_port", name)
+
+
 def _refuse_old_ansible() -> None:
     """Raise HaError for a version that the collection does not support; Ansible only warns of it."""
     supported = yaml_load((_COLLECTION / "meta" / "runtime.yml").read_text("utf-8"))["requires_ansible"]
@@ -309,7 +337,7 @@ def _refuse_old_ansible() -> None:
         raise HaError(
             f"Migrations are tested with ansible-core {supported}, but this is {ANSIBLE}. Install the version from "
             "requirements.txt in a virtual environment, as shown in the README. Nothing was changed. Status, "
-            "rollback and the other actions still work with this version."
+            "rollback and the other actions are not refused."
         )
 
 
@@ -347,14 +375,16 @@ def _playbook_tags() -> tuple[bool, set[str]]:
     return only_own_plays, tags
 
 
-def _refuse_unknown_settings(given: Mapping[str, t.Any]) -> None:
-    """Raise HaError for an unknown setting on the command line, because the run would silently ignore it.
-
-    Preflight reports unknown settings in the inventory, since those also concern runs that do not use them.
-    """
+def _refuse_unknown_settings(run: Run, given: Mapping[str, t.Any], tags: set[str]) -> None:
+    """Raise HaError for an unknown setting, because the run would apply the default of the one that was meant."""
     unknown = sorted(filter(None, map(describe_unknown_setting, map(str, given.keys() - PASSED_ON))))
     if unknown:
         raise HaError(f"Unknown setting passed with -e: {'; '.join(unknown)}. Correct the name. Nothing was changed.")
+    if tags - _ACCEPT_UNKNOWN_SETTINGS and (unknown := run.settings.unknown):
+        raise HaError(
+            f"Unknown setting in the inventory: {'; '.join(unknown)}. Correct the name, or rename a variable of your "
+            "own so that it does not begin with evnode_. Nothing was changed."
+        )
 
 
 def _refuse_wrong_types(run: Run) -> None:

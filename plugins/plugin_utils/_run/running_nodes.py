@@ -60,9 +60,23 @@ def block_age_s(status: Status) -> float | None:
 
 
 def has_recent_block(status: Status, interval_s: float) -> bool:
-    """Return whether a node's latest block is recent enough for a chain with at most ``interval_s`` between blocks."""
+    """Return whether a node's latest block is recent enough for a chain with at most ``interval_s`` between blocks.
+
+    Only a producer's blocks have the time of its own clock. For any other node, False proves nothing: ask
+    ``list_receiving_new_blocks`` too.
+    """
     age_s = block_age_s(status)
     return age_s is not None and -MAX_CLOCK_OFFSET_S <= age_s <= 2 * interval_s
+
+
+def list_receiving_new_blocks(statuses: Mapping[str, Status], earlier: Mapping[str, Status]) -> list[str]:
+    """Return the nodes that have got a block which no host had in the first reading, as a lagging node does not."""
+    known = max((each["height"] or each["stored_height"] or 0 for each in earlier.values()), default=0)
+    return [
+        name
+        for name, status in statuses.items()
+        if name in earlier and 0 < height_of(earlier[name]) <= known < height_of(status)
+    ]
 
 
 def block_times(statuses: Mapping[str, Status]) -> dict[str, int]:

@@ -9,42 +9,50 @@ from __future__ import annotations
 import functools
 import typing as t
 from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Set as AbstractSet
 
 from ansible.errors import AnsibleError
 
-from .installed import KEPT_SETTINGS
+from .actions import ACTIONS
+from .installed import FEATURES, KEPT_SETTINGS
 from .results import HostVariables
 from .specs import (
-    MOVED,
     PASSED_ON,
     SettingError,
     convert_setting,
-    deprecation_notice,
     describe_unknown_setting,
-    moved_overrides,
     specs,
 )
 from .vault import Hider, named_by, plain, vaulted_texts
 
 _DEFAULT_WATCH_PORT = 9310
-_NEED_WATCH_PORT = ("evnode_client_proxy", "evnode_self_repair")
+_RPC_PORT_FOR_BALANCERS = 8080
+_KEEP_FEATURES = ACTIONS.keys() - {"adopt", "restore"}
+"""The actions on hosts that the collection has already set up."""
+_END_OUTAGES = frozenset({"repair", "rollback"})
 
 
 class Settings:
-    """``members``: the names in evnode_members. ``reference``: the member whose settings stand for the whole chain.
+    """``members``: the names in evnode_members. ``sequencer``: the member whose settings stand for the whole chain.
 
-    ``installed`` returns the values that the members have of ``KEPT_SETTINGS``.
+    ``installed`` returns the values that the members have of ``KEPT_SETTINGS``, and ``tags`` those of the run.
+    ``has_balancers``: whether the inventory has load balancers.
     """
 
     def __init__(
         self,
         hostvars: HostVariables,
         members: Sequence[str],
-        reference: str,
+        sequencer: str,
         installed: Callable[[], Mapping[str, bool | int]] = dict,
+        tags: Callable[[], AbstractSet[str]] = frozenset,
+        *,
+        has_balancers: bool = False,
     ) -> None:
+        self._has_balancers = has_balancers
         self._installed = installed
-        self._hostvars, self._members, self._reference = hostvars, members, reference
+        self._tags = tags
+        self._hostvars, self._members, self._sequencer = hostvars, members, sequencer
 
     def get(self, name: str, host: str = "") -> t.Any:
         """Return a setting of a host (the sequencer if none is given), or else its installed value or its default.
@@ -52,34 +60,60 @@ class Settings:
         The value has the setting's type and consists of plain types. It may contain texts from Ansible Vault, so pass
         it through ``hide`` before it is shown.
         """
-        if name in KEPT_SETTINGS and self.is_unset(name) and (installed := self._installed().get(name)):
-            return installed
-        host = host or self._reference
+        if self._keeps(name):
+            return self._installed()[name]
+        host = host or self._sequencer
         configured = plain(self.templated(name, host))
         if configured is None and name in self._hostvars.of(host) and specs()[name]["type"] in ("int", "float", "bool"):
             raise SettingError(f"{name} is set but has no value. Give it one, or remove it to use the default.")
         value: t.Any = specs()[name].get("default") if configured is None else convert_setting(name, configured)
-        if name == "evnode_watch_port" and not value and any(self.get(each, host) for each in _NEED_WATCH_PORT):
+        if name == "evnode_watch_port" and not value and any(self.get(each, host) for each in FEATURES):
             value = _DEFAULT_WATCH_PORT
+        if name == "evnode_rpc_port" and self._has_balancers and self.is_unset(name):
+            value = _RPC_PORT_FOR_BALANCERS
+        if name == "evnode_copy_port" and not value:
+            value = specs()[name]["default"]
         if name == "evnode_config_overrides":
-            value = {**moved_overrides({name: plain(self.templated(name, host)) for name in MOVED}), **value}
             value = {str(key): override for key, override in value.items()}  # YAML allows numbers as keys
         return value
 
+    def _keeps(self, name: str) -> bool:
+        if name not in KEPT_SETTINGS or not self.is_unset(name) or name not in self._installed():
+            return False
+        return name not in FEATURES or self.postpones_defaults
+
+    @property
+    def postpones_defaults(self) -> bool:
+        """Whether this run leaves it to the next migration run to install the ``FEATURES`` that are unset."""
+        return bool(self._tags() & _KEEP_FEATURES)
+
+    def wanted(self, name: str) -> t.Any:
+        """Return a setting as a run without tags would apply it."""
+        without_tags = Settings(
+            self._hostvars, self._members, self._sequencer, self._installed, has_balancers=self._has_balancers
+        )
+        return without_tags.get(name)
+
+    @property
+    def are_held(self) -> bool:
+        """Whether this run continues with an unknown setting. The one that was meant would look like a change."""
+        return bool(self._tags() & _END_OUTAGES and self.unknown)
+
     def is_chosen(self, name: str) -> bool:
         """Return whether the inventory or the command line sets this, also to its default."""
-        return name in self._hostvars.of(self._reference)
+        return name in self._hostvars.of(self._sequencer)
 
     def is_unset(self, name: str) -> bool:
         """Return whether neither the inventory nor the command line sets this for any member."""
         return not any(name in self._hostvars.of(host) for host in self._members)
 
     @property
-    def kept(self) -> dict[str, bool | int]:
-        """The installed values that apply, and that the inventory alone would not result in."""
-        inventory = Settings(self._hostvars, self._members, self._reference)
-        installed = self._installed().items()
-        return {name: value for name, value in installed if self.is_unset(name) and value != inventory.get(name)}
+    def kept_watch_port(self) -> int | None:
+        """The installed port, if it applies although the inventory alone would result in another."""
+        port = self.wanted("evnode_watch_port")
+        return (
+            None if port == Settings(self._hostvars, self._members, self._sequencer).get("evnode_watch_port") else port
+        )
 
     @property
     def successor(self) -> str:
@@ -90,17 +124,6 @@ class Settings:
     def rollback_target(self) -> str:
         """The member that the operator has named as the single sequencer, with the tag ``rollback``."""
         return str(self.get("evnode_rollback_to") or self.get("evnode_rollback_trust"))
-
-    @property
-    def outdated(self) -> list[str]:
-        """A sentence with the replacement for each setting or value of an earlier release."""
-        set_by_hosts = {
-            (str(name), str(variables[name]) if name == "evnode_seed" else "")
-            for variables in map(self._hostvars.of, self._members)
-            for name in variables
-            if str(name).startswith("evnode_")
-        }
-        return sorted(filter(None, (deprecation_notice(name, value) for name, value in set_by_hosts)))
 
     def templated(self, name: str, host: str) -> t.Any:
         """Return the value of a setting. Raises SettingError if its template uses an undefined variable."""
@@ -126,7 +149,7 @@ class Settings:
     def hide(self) -> Hider:
         """Mask every text from Ansible Vault in a setting of any member, in messages and in plain data."""
         members = self._untemplated.values()
-        return Hider(text for variables in members for text in vaulted_texts(variables, [*specs(), *MOVED]))
+        return Hider(text for variables in members for text in vaulted_texts(variables, [*specs()]))
 
     def uses_facts(self, setting: str) -> bool:
         """Return whether a setting of any member needs host facts that have not been gathered yet."""

@@ -2,8 +2,8 @@
 # The follower's stop costs the quorum, so the leader restarts too.
 - name: Read the members' Raft state
   ansible.builtin.include_role:
-    name: evnode.sequencer_ha.raft_bootstrap
-    tasks_from: outage_read.yml
+    name: evnode.sequencer_ha.recovery
+    tasks_from: read.yml
 
 - name: Check that the rules for stopped members allow the restart
   evnode.sequencer_ha.decide:

@@ -1,5 +1,5 @@
 ---
-- name: Write the configuration, the manifest and the checksums
+- name: Write the binaries, the configuration, the manifest and the checksums
   evnode.sequencer_ha.backup:
     state: finished
     directory: "{{ evnode_backup_dir }}"

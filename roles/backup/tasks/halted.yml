@@ -15,12 +15,6 @@
     lock_state: interruptible
     lock_is_required: true
 
-- name: Find the execution client
-  ansible.builtin.import_role:
-    name: evnode.sequencer_ha.discovery
-    tasks_from: client.yml
-    rolespec_validate: false
-
 - name: Read the member's last block
   evnode.sequencer_ha.halt:
     state: inspected

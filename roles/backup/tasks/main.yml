@@ -1,10 +1,4 @@
 ---
-- name: Find the execution client
-  ansible.builtin.import_role:
-    name: evnode.sequencer_ha.discovery
-    tasks_from: client.yml
-    rolespec_validate: false
-
 - name: Read the members' heights
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification

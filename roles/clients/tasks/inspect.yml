@@ -3,8 +3,9 @@
   ignore_errors: true # noqa: ignore-errors the stages then run, and report the cause
   block:
     - name: Read the hosts
-      ansible.builtin.import_tasks:
+      ansible.builtin.include_tasks:
         file: read.yml
+      when: clients_read.host is not defined # the plan has just read them
 
     - name: Compare the proxy and the peers with the inventory
       evnode.sequencer_ha.client_path:

@@ -43,7 +43,7 @@
     file: leader.yml
   when: clients_read.host.proxy.intercepted | length > 0 and clients_switched.changes | length > 0
 
-- name: Replace the keys of version 1.2.0
+- name: Replace the disclosed keys
   ansible.builtin.include_tasks:
     file: replace_keys.yml
   when: clients_checked.replaces_keys

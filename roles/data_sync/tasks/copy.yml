@@ -10,6 +10,22 @@
       empty to copy from the sequencer.
     quiet: true
   run_once: true
+- name: Check that the cluster allows the stop of the source
+  when:
+    - discovery_chain.state != 'single' and 'rebuild' not in evnode_run_tags # a rebuild has checked it before its own stop
+    - hostvars[data_sync_source].discovery_self.sequencer.mode | default('') == 'raft'
+  block:
+    - name: Read the members' heights
+      ansible.builtin.include_role:
+        name: evnode.sequencer_ha.verification
+        tasks_from: in_sync.yml
+      when: not evnode_joins
+    - name: Check the members that the quorum depends on
+      evnode.sequencer_ha.decide:
+        about: check_copy_stop
+        values:
+          causes_downtime: "{{ data_sync_stop.causes_downtime }}"
+      run_once: true
 - name: Let a rollback or an outage recovery abort the copy
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.lock
@@ -40,7 +56,7 @@
         readers: >-
           {{ dict(data_sync_to | map(attribute='address')
              | zip(data_sync_to | map(attribute='name') | map('extract', hostvars, ['data_sync_key', 'public_key']))) }}
-        port: "{{ evnode_copy_port }}"
+        port: "{{ lookup('evnode.sequencer_ha.run_value', 'copy_port') }}"
         stop: "{{ data_sync_stop }}"
       register: data_sync_share
       changed_when: false # it is removed when the copy ends

@@ -1,6 +1,6 @@
 ---
 - name: Remove the leftovers of an earlier cluster
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_removal:
     state: cleaned_up
     keep_staged: true
   when: evnode_joins and discovery_self.sequencer.mode != 'absent'
@@ -32,13 +32,19 @@
     clients_only_joiners: true
   when: "'peers' in evnode_client_parts or ('proxy' in evnode_client_parts and data_sync_stops_sequencer)"
 
+- name: Give the members the cluster's chain rules
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.restart
+    tasks_from: missing_rules.yml
+  when: discovery_chain.execution_rpc | length > 0 and discovery_chain.joining | length > 0 and not ansible_check_mode
+
 - name: Copy the chain data
   ansible.builtin.include_tasks:
     file: copy.yml
   when: evnode_copies and data_sync_to | length > 0 and not ansible_check_mode
 
 - name: Start the node as a full node
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: following
   # In check mode the files of a new host were predicted, not written.
   when: evnode_joins and not (ansible_check_mode and node_config_written is changed)

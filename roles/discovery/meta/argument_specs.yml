@@ -20,8 +20,13 @@ argument_specs:
         description: With C(adopt), undo the move into a systemd unit and run the sequencer as it ran before.
         type: bool
         default: false
+      evnode_edit_compose:
+        description: Whether runs change and apply the Docker Compose projects around an adopted sequencer. If false,
+          C(adopt) prints the changes, and a full node keeps its peers.
+        type: bool
+        default: true
       evnode_node_id:
-        description: The member's Raft node ID, which must be unique. Defaults to its inventory name.
+        description: The member's Raft node ID, which must be unique. Defaults to the inventory name that it had when the cluster was created.
         type: str
       evnode_address:
         description: The private IP address at which the other members reach this member. Defaults to C(ansible_host).
@@ -37,6 +42,16 @@ argument_specs:
           V(false) removes the rules and leaves this to your own firewall.
         type: bool
         default: true
+      evnode_accept_unverified_hosts:
+        description: Whether a run sends secrets to a new host even if SSH does not check its host key. Whoever answers
+          at that host's address then gets the signing key.
+        type: bool
+        default: false
+      evnode_accept_forced_inclusion:
+        description: Whether a chain with forced inclusion is migrated. A member that becomes the leader again can then
+          stop block production for hours, and so can a rollback.
+        type: bool
+        default: false
       evnode_config_overrides:
         description: Keys of C(evnode.yaml) for the cluster, in dotted form. They replace the sequencer's values, and
           the Raft settings that the collection chooses. C(da.address), C(da.auth_token), C(da.signing_addresses),
@@ -46,7 +61,7 @@ argument_specs:
       evnode_da_polling:
         description: Whether members and joiners poll their DA node over HTTP, because a WebSocket subscription freezes
           their DA-included height under traffic. It has no effect with forced inclusion, with a C(ws://) or C(wss://)
-          address, or before ev-node 1.1.4. An existing cluster starts to poll at its next C(restart).
+          address, or before ev-node 1.1.4. A member that does not poll yet starts at its next C(restart).
         type: bool
         default: true
       evnode_self_repair:
@@ -54,9 +69,9 @@ argument_specs:
           A leader first transfers leadership, and also if it cannot publish or does not answer clients.
           Members take turns, and act only while all are in sync.
           A reth that the collection manages also has an abandoned block removed. The setting has no
-          effect with forced inclusion. C(migrate) applies it without a restart. If unset, a cluster keeps its installed value.
+          effect with forced inclusion. C(migrate) applies it without a restart.
         type: bool
-        default: false
+        default: true
       evnode_environment:
         description: Environment variables for the node, in addition to those of the sequencer's unit. They may differ
           between members.
@@ -113,21 +128,18 @@ argument_specs:
         type: int
         default: 0
       evnode_copy_port:
-        description: TCP port on the source of a copy, open only during the copy. V(0) picks a free port.
+        description: TCP port on the source of a copy, open only during the copy. The execution client's data uses the next port.
         type: int
-        default: 0
+        default: 5100
       evnode_execution_service:
-        description: Name of the execution client's systemd unit (reth or geth), the same on every member.
-          With O(main:evnode_seed=copy), its data is copied with the block store. If empty, each joiner's client
-          executes the whole chain again. If set, C(restart) also restarts a client whose binary or unit has changed, and
-          self-repair may remove an abandoned block from your own reth.
+        description: Name of the execution client's systemd unit (reth or geth), the same on every member. It overrides
+          the unit that each run finds. Set it only if the plan says that none was found, as with a start script.
         type: str
         default: ""
       evnode_intake_ports:
         description: TCP ports to close to clients before a planned stop of the leader, until all accepted transactions
           are in a block. By default, these are the ports on which the node's process listens for other
-          hosts, except P2P, RPC and metrics, if the chain has no execution client and produces a block at least every
-          five seconds.
+          hosts, except P2P, RPC and metrics, if the chain has no execution client.
         type: list
         elements: int
         default: []
@@ -173,23 +185,34 @@ argument_specs:
         default: false
       evnode_client_proxy:
         description: Whether every member runs a proxy that sends clients to the leader, and holds their requests while
-          there is none. Clients keep their address and port. The run installs HAProxy for it. If unset, a cluster keeps
-          its installed value.
+          there is none. Clients keep their address and port. The run installs HAProxy for it. With V(false), your own
+          load balancer has to send clients to the leader.
         type: bool
-        default: false
+        default: true
       evnode_proxy_ports:
         description: TCP ports that the client proxy intercepts. By default, those on which the node's application, or
           the execution client's JSON-RPC, serves plain HTTP to other hosts. A port that listens on loopback only, behind
-          a front end such as nginx, has to be named here. If unset, an installed proxy keeps its ports.
+          a front end such as nginx, has to be named here, unless O(evnode_rpc_port) is in use or the execution client
+          was adopted. If unset, an installed proxy keeps its ports.
         type: list
         elements: int
         default: []
+      evnode_rpc_port:
+        description: The TCP port at which every member's proxy serves HTTP and WebSockets, on all addresses. A migration
+          run removes the C(admin) API from the execution clients first. V(0) closes it. If unset, it is 8080 on
+          O(evnode_address) with the group C(evnode_load_balancers), and otherwise stays as it is.
+        type: int
+        default: 0
+      evnode_load_balancer_port:
+        description: The TCP port at which the hosts in the group C(evnode_load_balancers) serve HTTP and WebSockets.
+        type: int
+        default: 8545
       evnode_proxy_local_filters:
         description: With the proxy and peered execution clients, whether the member that a client calls serves its filters
           and WebSockets, so that they survive a leader change. A load balancer must then be sticky. If unset, an
           installed proxy keeps its value.
         type: bool
-        default: false
+        default: true
       evnode_execution_peering:
         description: Whether the members' execution clients are devp2p peers, so that a transaction that is sent to any of
           them reaches the leader. A cluster that was created without peering gets it only if the inventory sets this.
@@ -197,8 +220,8 @@ argument_specs:
         default: true
       evnode_watch_port:
         description: TCP port on which every member serves C(/leader) for load balancers, C(/metrics) for Prometheus and
-          C(/in-sync) for the other members. V(0) disables all three, or selects 9310 with C(evnode_client_proxy) or
-          C(evnode_self_repair). If unset, a cluster keeps its installed port.
+          C(/in-sync) for the other members. V(0) selects 9310, or no port if both C(evnode_client_proxy) and
+          C(evnode_self_repair) are off. If unset, a cluster keeps its installed port.
         type: int
         default: 0
       evnode_fail_on_degraded:
@@ -235,6 +258,11 @@ argument_specs:
         description: SHA-256 checksum of O(evnode_execution_program). Required for a URL.
         type: str
         default: ""
+      evnode_execution_chain_file:
+        description: With C(restart) or C(restore), the chain file of the execution clients, as a path on the controller.
+          Use it to schedule a hard fork.
+        type: str
+        default: ""
       evnode_allow_unguarded:
         description: Whether a migration, C(restart) or C(resume) accepts a binary with which the guard does not work.
           The guard then does not prevent double-signing after a failover.
@@ -253,7 +281,7 @@ argument_specs:
       evnode_repair_da:
         description: With C(restart), repair the members whose DA-included height is frozen, and restart no others.
           C(evnode_restart) names members to repair even if they are not reported as frozen. With C(rollback), repair
-          the sequencer host first, and roll back only if that has worked.
+          the sequencer host first even if it does not prune, and roll back only if that has worked.
         type: bool
         default: false
       evnode_maintenance:
@@ -283,7 +311,7 @@ argument_specs:
         type: str
         default: ""
       evnode_new_jwt_secret_file:
-        description: With C(rotate), a file on the controller with the new JWT secret. It needs O(evnode_execution_service).
+        description: With C(rotate), a file on the controller with the new JWT secret.
         type: str
         default: ""
       evnode_leader:
@@ -306,17 +334,19 @@ argument_specs:
         type: str
         default: ""
       evnode_backup_secrets:
-        description: Whether a backup includes the signing key, its passphrase, the JWT secret, tokens and environment
-          variables.
-        type: bool
-        default: false
+        description: Whether a backup includes the signing key and the other secrets. V(encrypted) encrypts them with
+          the run's Vault password, V(false) leaves them out, and V(true) includes them unencrypted. Until it is set,
+          C(backup) writes a backup without them, and then fails.
+        type: raw
+        default: ""
       evnode_restore_from:
         description: With C(restore), the directory of a backup, or the restored home of a member, on the host in
           C(evnode_sequencer).
         type: str
         default: ""
       evnode_restore_sha256:
-        description: With C(restore), the checksum that C(backup) printed. If it is set, a backup that was changed since is refused.
+        description: With C(restore), the checksum that C(backup) printed. A backup that was changed since is refused.
+          Required for a backup. V(none) accepts one without that check, but installs none of its binaries and units.
         type: str
         default: ""
       evnode_restore_secrets:

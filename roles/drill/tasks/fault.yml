@@ -28,7 +28,7 @@
 
 - name: Wait for all members to be in sync
   ansible.builtin.include_role:
-    name: evnode.sequencer_ha.raft_bootstrap
+    name: evnode.sequencer_ha.restart
     tasks_from: join.yml
   when: not ansible_check_mode
 
@@ -36,8 +36,8 @@
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
     newest: "{{ (drill_seconds | float / (evnode_node.block_time_s | default(1, true))) | int + 3 }}"
-  vars: # since the reading before the fault; the two clocks may differ
-    drill_seconds: "{{ now().timestamp() - verification_current.status.read_at + 10 }}"
+  vars: # since the reading before the fault
+    drill_seconds: "{{ now().timestamp() - verification_current.status.received_at + 10 }}"
   timeout: 300
   register: drill_after
   when: not ansible_check_mode

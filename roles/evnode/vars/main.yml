@@ -6,11 +6,11 @@ ansible_pipelining: true
 # Unit names without the suffix .service, which is optional in the inventory.
 evnode_unit: "{{ evnode_service | default('ev-node', true) | trim | regex_replace('[.]service$', '') }}"
 evnode_named_client_unit: "{{ evnode_execution_service | default('', true) | trim | regex_replace('[.]service$', '') }}"
-# Only an action that includes client.yml of the role discovery falls back to the unit that it has found.
-evnode_client_unit: "{{ evnode_named_client_unit or discovery_client.client_unit | default('', true) }}"
+evnode_client_unit: "{{ evnode_named_client_unit or discovery_chain.execution_units[inventory_hostname] | default('') }}"
 
 # Whether joiners copy a block store, because evnode_seed says so or because discovery chose it.
 evnode_copies: "{{ discovery_chain.seed == 'copy' }}"
+evnode_copies_client: "{{ evnode_copies and evnode_execution_rpc | length > 0 and not discovery_chain.client_copy_problem }}"
 
 # The tags of this run, as its first task resolved them.
 evnode_run_tags: "{{ (hostvars['localhost'].discovery_request | default({})).tags | default(ansible_run_tags) }}"

@@ -36,7 +36,7 @@
 
 - name: Restart the followers one at a time
   ansible.builtin.include_role:
-    name: evnode.sequencer_ha.raft_bootstrap
+    name: evnode.sequencer_ha.restart
     tasks_from: join.yml
   # The leader is not restarted, but its client ports may still be closed.
   when: >-
@@ -63,6 +63,5 @@
 
 - name: Install the remaining services
   ansible.builtin.include_role:
-    name: evnode.sequencer_ha.node_config
-    tasks_from: services.yml
+    name: evnode.sequencer_ha.services
   when: discovery_chain.state != 'cluster'

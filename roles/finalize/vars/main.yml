@@ -6,4 +6,4 @@ finalize_changed: >-
 # A member gets new settings only together with a restart that proves them, and that can be reverted.
 finalize_is_unproven: >-
   {{ discovery_chain.state != 'single' and inventory_hostname in finalize_changed
-     and inventory_hostname not in (restart_scope | default({})).selected | default([]) and raft_bootstrap_rewritten is not defined }}
+     and inventory_hostname not in (restart_scope | default({})).selected | default([]) and recovery_rewritten is not defined }}

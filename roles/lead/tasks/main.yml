@@ -10,17 +10,23 @@
     quiet: true
   run_once: true
 
-- name: Query the DA node
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.verification
-    tasks_from: da_node.yml
-
-- name: Read the members' heights
+- name: Read the members' heights, and query the new leader's DA node
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
     tasks_from: in_sync.yml
   vars:
     verification_reads_da: true
+    # Not the old leader's: transferring leadership away is the remedy if that one hangs.
+    verification_endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if lead_is_successor else [] }}"
+    lead_is_successor: "{{ inventory_hostname == (evnode_successor | default('', true) or evnode_leader | default('')) }}"
+
+- name: Check that the DA node responds
+  ansible.builtin.assert:
+    that:
+      - verification_reference.hanging | length == 0
+    fail_msg: "{{ verification_reference.hanging }}"
+    quiet: true
+  any_errors_fatal: true
 
 - name: Check that the new leader can produce blocks
   evnode.sequencer_ha.decide:

@@ -22,7 +22,7 @@
     take_over: "{{ evnode_take_over }}"
     urgent: "{{ 'rollback' in evnode_run_tags or (discovery_chain.changes and discovery_chain.lacks_quorum) }}"
   vars:
-    lock_has_rejoined: "{{ inventory_hostname in (raft_bootstrap_recovery | default({})).rejoin | default([]) }}"
+    lock_has_rejoined: "{{ inventory_hostname in (recovery_plan | default({})).rejoin | default([]) }}"
   register: lock_taken
 
 # A host may have been replaced, or its maintenance was ended by hand or while this member was down.
@@ -32,3 +32,9 @@
     name: "{{ inventory_hostname }}"
     members: "{{ evnode_in_maintenance }}"
   when: discovery_self.maintenance.members | default([]) | reject('in', evnode_in_maintenance) | list | length > 0
+
+- name: Upgrade an outdated member
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.upgrade
+    rolespec_validate: false
+  when: inventory_hostname in discovery_chain.to_upgrade and upgrade_unit is not defined

@@ -24,8 +24,7 @@
   block:
     - name: Start the stopped members that are safe to start
       ansible.builtin.include_role:
-        name: evnode.sequencer_ha.raft_bootstrap
-        tasks_from: outage.yml
+        name: evnode.sequencer_ha.recovery
 
     - name: Remove an abandoned block from the execution client
       evnode.sequencer_ha.member:
@@ -38,7 +37,7 @@
       evnode.sequencer_ha.node_status_info:
         unit: "{{ evnode_unit }}"
         grow_by: 1
-        grow_timeout: "{{ evnode_block_timeout if inventory_hostname in raft_bootstrap_recovery.start else 0 }}"
+        grow_timeout: "{{ evnode_block_timeout if inventory_hostname in recovery_plan.start else 0 }}"
       timeout: "{{ evnode_block_timeout | int + 300 }}"
       register: maintenance_status
       when: inventory_hostname == evnode_maintenance
@@ -52,6 +51,7 @@
       when: inventory_hostname == evnode_maintenance
 
     - name: Let the member's execution client reconnect
-      ansible.builtin.import_tasks:
-        file: peers.yml
+      ansible.builtin.import_role:
+        name: evnode.sequencer_ha.clients
+        tasks_from: wait_for_peers.yml
       when: inventory_hostname == evnode_maintenance

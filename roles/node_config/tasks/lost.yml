@@ -11,6 +11,6 @@
   when: inventory_hostname in discovery_chain.hosts_without_config
 
 - name: Switch the member back to Raft mode
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_raft:
     state: mode_restored
   when: inventory_hostname in discovery_chain.hosts_without_config

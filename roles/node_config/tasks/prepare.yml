@@ -18,9 +18,6 @@
   run_once: true
 
 - name: Restore the unit, drop-ins and links (no restart)
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: installed
-  # The unit of an earlier release does not pass the DA start height, which DA polling relies on.
-  when: >-
-    node_config_checked.states[inventory_hostname].drift | default([]) | length > 0
-    or node_config_checked.states[inventory_hostname].changes_da_polling | default(false)
+  when: node_config_checked.states[inventory_hostname].drift | default([]) | length > 0

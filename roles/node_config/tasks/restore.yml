@@ -1,5 +1,5 @@
 ---
-# Another tool may have replaced or removed the members' units and files, or an earlier version may have written them.
+# Another tool may have replaced or removed the members' units and files.
 - name: Check the inventory's settings
   ansible.builtin.include_tasks:
     file: check.yml
@@ -11,10 +11,10 @@
   when: discovery_chain.hosts_without_config | length > 0
 
 - name: Restore the unit, drop-ins and links (no restart)
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: installed
 
 - name: Upgrade the watch and guard services
-  ansible.builtin.include_tasks:
-    file: services.yml
-  when: discovery_chain.state == 'cluster'
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.services
+  when: discovery_chain.state == 'cluster' and not plan_repair.holds_settings | default(false)

@@ -1,7 +1,7 @@
 ---
 # A reading from before the run lock decides only that nothing is done. Every stage that runs reads the host again.
 - name: Compare the member's files, unit, services and firewall with the inventory
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_services:
     state: inspected
     watch_port: "{{ evnode_http_port }}"
   timeout: 300

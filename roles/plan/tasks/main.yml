@@ -12,6 +12,13 @@
     file: client_path.yml
   when: clients_read is not defined and discovery_chain.state not in ['single', 'unknown'] and evnode_client_parts | length > 0
 
+- name: Read the full nodes beside an adopted member
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.full_nodes
+    tasks_from: inspect.yml
+    rolespec_validate: false
+  when: inventory_hostname in lookup('evnode.sequencer_ha.run_value', 'compose_hosts') and 'repair' not in evnode_run_tags
+
 - name: Build the plan
   evnode.sequencer_ha.decide:
     about: plan_run

@@ -3,6 +3,13 @@
   ansible.builtin.meta: end_play
   when: discovery_chain.state == 'cluster' and not discovery_chain.unread and 'preflight' not in evnode_run_tags
 
+# The checks send the JWT secret and the DA token.
+- name: Check that SSH verifies the new hosts
+  evnode.sequencer_ha.decide:
+    about: require_verified_joiners
+  run_once: true
+  when: discovery_chain.joining | length > 0
+
 # Included: a task that is skipped registers a result, and an unreachable host would count as one that gave no answer.
 - name: Inspect the hosts and the network
   ansible.builtin.include_tasks:

@@ -20,7 +20,7 @@
     arguments: "{{ evnode_live.arguments | default(omit) if preflight_client_has_password else omit }}"
     ports: "{{ preflight_ports.probed }}"
     copy_ports: "{{ preflight_ports.for_copy }}"
-    client_unit: "{{ evnode_client_unit if evnode_copies and evnode_execution_rpc | length > 0 else '' }}"
+    client_unit: "{{ evnode_client_unit if evnode_copies_client else '' }}"
     execution_service: "{{ evnode_client_unit }}"
     test_binary: "{{ evnode_is_sequencer and discovery_chain.state == 'single' }}"
     signer: "{{ evnode_is_sequencer and (evnode_node.signer | default({})).type | default('') == 'file' and evnode_node.passphrase_file is not none }}"
@@ -72,4 +72,4 @@
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.clients
     tasks_from: probe.yml
-  when: evnode_client_parts | length > 0
+  when: evnode_client_parts | length > 0 or evnode_http_port | int > 0

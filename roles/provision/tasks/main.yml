@@ -1,6 +1,13 @@
 ---
+# A host without a package source fails here, and not after hours of syncing.
+- name: Install the packages of the client proxy
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: prepare.yml
+  when: "'proxy' in evnode_client_parts"
+
 - name: Create the service account and directories
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: prepared
   register: provision_account
   when: evnode_joins
@@ -41,7 +48,7 @@
   when: provision_copies and hostvars[evnode_sequencer_host].provision_export.libraries is not none
 
 - name: Generate a node key and install the unit
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: installed
   register: provision_unit
   when: evnode_joins

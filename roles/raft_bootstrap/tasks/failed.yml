@@ -1,11 +1,11 @@
 ---
 - name: Restore the sequencer's original unit
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_removal:
     state: unmanaged
   when: raft_bootstrap_outcome.verdict == 'aborted' and evnode_is_sequencer and not evnode_node.provisioned
 
 - name: Remove the guard and the Raft firewall # noqa: ignore-errors
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_services:
     state: unguarded
     watch_port: "{{ evnode_http_port }}"
   ignore_errors: true # neither affects a node without Raft, and the cause of the abort matters more

@@ -4,8 +4,8 @@
   when: ansible_check_mode
 
 - name: Cut over to the cluster
-  ansible.builtin.import_tasks:
-    file: handover.yml
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.handover
 
 - name: Evaluate the handover results
   evnode.sequencer_ha.decide:
@@ -27,6 +27,7 @@
   when: raft_bootstrap_outcome.verdict != 'healthy'
 
 - name: Start the members that missed the cutover
-  ansible.builtin.include_tasks:
-    file: join.yml
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.restart
+    tasks_from: join.yml
   when: inventory_hostname in raft_bootstrap_outcome.stragglers

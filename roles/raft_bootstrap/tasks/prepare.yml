@@ -12,12 +12,12 @@
   run_once: true
 
 - name: Write the cluster membership to the member's Raft log
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_raft:
     state: sealed
 
 # After the seal, so that the guard finds a Raft log in which nothing has happened.
 - name: Start the guard and the watch service
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_services:
     state: guarded
     watch_port: "{{ evnode_http_port }}"
 
@@ -30,6 +30,6 @@
 
 # Not before every member is ready: until then the sequencer's unit is unchanged.
 - name: Add the systemd drop-in to the sequencer's unit (no restart)
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: installed
   when: evnode_is_sequencer and not evnode_node.provisioned

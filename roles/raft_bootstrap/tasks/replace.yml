@@ -16,6 +16,7 @@
   run_once: true
 
 - name: Start the new member
-  ansible.builtin.include_tasks:
-    file: join.yml
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.restart
+    tasks_from: join.yml
   when: evnode_joins and not ansible_check_mode

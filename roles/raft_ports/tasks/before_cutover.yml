@@ -16,4 +16,5 @@
   evnode.sequencer_ha.member_firewall:
     state: firewall_installed
     addresses: "{{ raft_ports_compared.addresses[inventory_hostname] }}"
+    must_restrict: true
   register: raft_ports_prepared

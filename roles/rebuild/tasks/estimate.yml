@@ -16,6 +16,11 @@
     client_bytes: "{{ hostvars[discovery_chain.seed_from].rebuild_estimated.client_bytes }}"
   when: evnode_joins and evnode_execution_client | length > 0
 
+- name: Test the ports of the copy
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.data_sync
+    tasks_from: probe.yml
+
 - name: Show the estimate
   ansible.builtin.debug:
     msg: "{{ inventory_hostname }}: {{ rebuild_estimated.estimate }}"

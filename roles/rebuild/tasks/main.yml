@@ -4,12 +4,6 @@
     name: evnode.sequencer_ha.verification
     tasks_from: da_node.yml
 
-- name: Find the execution client
-  ansible.builtin.import_role:
-    name: evnode.sequencer_ha.discovery
-    tasks_from: client.yml
-    rolespec_validate: false
-
 - name: Read the latest blocks
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
@@ -18,6 +12,12 @@
     compare: 1000
   timeout: 300
   register: verification_status # noqa: var-naming[no-role-prefix] the input of verify_cluster
+- name: Check for a fork
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: compare.yml
+  vars:
+    verification_source: verification_status
 - name: Compare the members' blocks
   evnode.sequencer_ha.decide:
     about: verify_cluster
@@ -40,7 +40,7 @@
   when: evnode_copies and lookup('evnode.sequencer_ha.run_value', 'joiners_without_data') | length > 0
 
 - name: Stop the member and move its data aside
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_raft:
     state: data_moved
   register: rebuild_emptied
   when: evnode_joins

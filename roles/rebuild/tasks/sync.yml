@@ -13,6 +13,12 @@
     - evnode_copies and hostvars[discovery_chain.joining[0]].rebuild_emptied.is_empty
     - evnode_node.execution | default(none, true) is not none
 
+- name: Give the members the cluster's chain rules
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.restart
+    tasks_from: missing_rules.yml
+  when: discovery_chain.execution_rpc | length > 0
+
 - name: Copy the chain data
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.data_sync
@@ -23,7 +29,7 @@
   when: evnode_copies and hostvars[discovery_chain.joining[0]].rebuild_emptied.is_empty
 
 - name: Start the node as a full node
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_unit:
     state: following
   when: evnode_joins
 

@@ -6,12 +6,6 @@
   run_once: true
   register: restart_client_program
 
-- name: Find the execution client
-  ansible.builtin.import_role:
-    name: evnode.sequencer_ha.discovery
-    tasks_from: client.yml
-    rolespec_validate: false
-
 - name: Compare the execution client's binary with the new one
   evnode.sequencer_ha.member_binary:
     state: client_compared

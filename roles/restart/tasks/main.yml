@@ -18,6 +18,12 @@
     quiet: true
   run_once: true
 
+- name: Check the execution clients' APIs
+  ansible.builtin.include_role:
+    name: evnode.sequencer_ha.clients
+    tasks_from: admin_flags.yml
+  when: restart_is_requested and lookup('evnode.sequencer_ha.run_value', 'guards_admin')
+
 - name: Query the DA node
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.verification
@@ -61,6 +67,11 @@
     file: client_program.yml
   when: restart_is_requested and evnode_execution_program | length > 0
 
+- name: Check the execution client's chain file
+  ansible.builtin.include_tasks:
+    file: chain_file.yml
+  when: restart_is_requested and (discovery_chain.execution_rpc | length > 0 or evnode_execution_chain_file | length > 0)
+
 - name: Measure the current RTT
   ansible.builtin.include_role:
     name: evnode.sequencer_ha.node_config
@@ -100,6 +111,7 @@
     program_sha256: "{{ restart_wanted_sha256 }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
     client_sha256: "{{ restart_client_sha256 }}"
+    chain_sha256: "{{ restart_chain_sha256 }}"
   timeout: 600
   register: restart_examined
 
@@ -107,7 +119,7 @@
   ansible.builtin.include_tasks:
     file: remove_upload.yml
   when:
-    - restart_client_upgrade is defined
+    - restart_client_upgrade is defined or restart_chain is defined
     - >-
       restart_scope.selected | map('extract', hostvars, 'restart_examined') | selectattr('start_error', 'defined')
       | selectattr('start_error', 'string') | list | length > 0
@@ -193,6 +205,11 @@
     client_sha256: "{{ restart_client_program.sha256 }}"
   timeout: 300
   when: restart_client_upgrade.completes | default(false) and not ansible_check_mode
+
+- name: Delete the previous chain file
+  ansible.builtin.include_tasks:
+    file: chain_cleanup.yml
+  when: restart_chain is defined
 
 - name: End the suspension of self-repair
   ansible.builtin.include_role:

@@ -3,8 +3,16 @@
   ansible.builtin.import_tasks:
     file: gate.yml
 
+- name: Check that the new chain rules do not activate during the restart
+  evnode.sequencer_ha.decide:
+    about: require_time_for_restart
+  run_once: true
+  register: restart_chain_gate
+  ignore_errors: true # revert.yml reports it
+  when: restart_member in restart_chain.due | default({})
+
 - name: Restart the member
-  when: inventory_hostname == restart_member and restart_gate is not failed
+  when: inventory_hostname == restart_member and restart_gate is not failed and restart_chain_gate is not failed
   block:
     # The binary is copied to one member at a time, so that a broken one never reaches the others.
     - name: Transfer the new binary
@@ -23,13 +31,6 @@
       vars:
         restart_da_start_height: "{{ restart_scope.frozen[inventory_hostname] | default(0) }}"
       when: restart_predicted | length > 0 or restart_repairs
-
-    # The guard of an earlier release does not report an early block.
-    - name: Update the member's services before the upgrade
-      evnode.sequencer_ha.member:
-        state: services_installed
-        watch_port: "{{ evnode_http_port }}"
-      when: restart_upgrades and restart_predicted | length == 0
 
     - name: Restart the node
       ansible.builtin.include_tasks:
@@ -55,9 +56,8 @@
           ansible.builtin.include_role:
             name: evnode.sequencer_ha.lock
         - name: Wait for the member to be in sync
-          ansible.builtin.include_role:
-            name: evnode.sequencer_ha.raft_bootstrap
-            tasks_from: join.yml
+          ansible.builtin.include_tasks:
+            file: join.yml
 
     - name: Wait for the DA-included height
       when: restart_repairs and restart_joined is not failed

@@ -13,8 +13,12 @@
     has_run: "{{ restart_upgrade.has_run | default(false) }}"
     client: "{{ evnode_execution_client | default(omit, true) }}"
     client_sha256: "{{ restart_client_sha256 }}"
+    chain_sha256: "{{ restart_chain_sha256 }}"
+    chain_revert_s: "{{ restart_chain.activates_at | default(0) - now().timestamp() }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   register: restart_joined
   ignore_errors: true # revert.yml reports it
-  when: restart_upgrades or restart_upgrades_client or inventory_hostname in restart_ordered.changed_members or not restart_reboots
+  when: >-
+    restart_upgrades or restart_upgrades_client or restart_chain_sha256 | length > 0
+    or inventory_hostname in restart_ordered.changed_members or not restart_reboots

@@ -8,12 +8,11 @@
     file: compare.yml
 
 - name: Test the new binary
-  ansible.builtin.include_role:
-    name: evnode.sequencer_ha.preflight
-    tasks_from: binary.yml
+  ansible.builtin.include_tasks:
+    file: test_binary.yml
   vars:
-    preflight_binary_host: "{{ restart_test_host }}"
-    preflight_binary_sha256: "{{ restart_sha256 }}"
+    restart_binary_host: "{{ restart_test_host }}"
+    restart_binary_sha256: "{{ restart_sha256 }}"
 
 - name: Read from a download whether the new binary can poll the DA node
   when: restart_from_url and inventory_hostname == restart_test_host and not ansible_check_mode

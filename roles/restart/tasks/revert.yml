@@ -37,7 +37,7 @@
 - name: Restart the reverted members one at a time
   ansible.builtin.include_tasks:
     file: revert_member.yml
-  loop: "{{ (restart_revert.order + restart_revert.clients | list) | unique }}"
+  loop: "{{ (restart_revert.order + restart_revert.clients | list + restart_revert.chains | list) | unique }}"
   loop_control:
     loop_var: restart_member
 
@@ -51,10 +51,10 @@
     lock_changes: "{{ restart_changes.reverted }}"
   when: restart_changes.reverted | length > 0
 
-- name: Clean up the execution client's upload on members that were not upgraded
+- name: Clean up the uploads for the execution clients
   ansible.builtin.include_tasks:
     file: remove_upload.yml
-  when: restart_client_upgrade is defined
+  when: restart_client_upgrade is defined or restart_chain is defined
 
 - name: Report the failure
   evnode.sequencer_ha.decide:

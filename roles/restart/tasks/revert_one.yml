@@ -5,8 +5,9 @@
     members_down: "{{ restart_scope.down }}"
     leader_too: true
     successor: "{{ restart_gate.successor | default(omit) }}"
-    client: "{{ evnode_execution_client if inventory_hostname in restart_revert.clients else omit }}"
+    client: "{{ evnode_execution_client if inventory_hostname in restart_revert.clients | combine(restart_revert.chains) else omit }}"
     client_sha256: "{{ restart_revert.clients[inventory_hostname] | default('') }}"
+    chain_sha256: "{{ restart_revert.chains[inventory_hostname] | default('') }}"
     intake_ports: "{{ evnode_intake_ports }}"
     timeout: "{{ evnode_block_timeout }}"
   register: restart_restored

@@ -14,7 +14,7 @@
 
 # The guard's deadlines are fractions of the block time, so it has to know a new one before its node can lead.
 - name: Update the member's services
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_services:
     state: services_installed
     watch_port: "{{ evnode_http_port }}"
   when: node_config_written.restart_reason | default('') | length > 0

@@ -17,6 +17,7 @@ restart_upgrades: "{{ restart_wanted_sha256 | length > 0 and restart_sha256 != d
 restart_copy: /var/lib/evnode-ha/{{ evnode_unit }}/program # only root can write to this directory
 restart_client_sha256: >-
   {{ restart_client_program.sha256 if restart_client_program is defined and inventory_hostname in restart_scope.selected else '' }}
+restart_chain_sha256: "{{ restart_chain.due[inventory_hostname] | default('') }}"
 restart_upgrades_client: "{{ inventory_hostname in restart_client_upgrade.due | default([]) }}"
 restart_repairs: "{{ inventory_hostname in restart_scope.frozen | default({}) }}"
 # Why the rollout has stopped, empty while it continues.
@@ -27,4 +28,7 @@ restart_reboots: "{{ restart_is_requested and evnode_reboot | bool }}"
 restart_completes: "{{ restart_upgrade.completes | default(false) and restart_scope.down | length == 0 and not ansible_check_mode }}"
 restart_transfers: "{{ restart_upgrades and not restart_compared.binaries.is_kept | default(false) }}"
 restart_test_host: "{{ lookup('evnode.sequencer_ha.run_value', 'binary_test_host') }}"
+restart_binary_has_run: >-
+  {{ ansible_play_hosts | map('extract', hostvars) | selectattr('restart_binary_history.has_run', 'defined')
+     | map(attribute='restart_binary_history.has_run') is any }}
 restart_changes: "{{ lookup('evnode.sequencer_ha.run_value', 'rollout_changes') }}"

@@ -19,7 +19,7 @@
   timeout: 1800
   when: restore_needs_binary and '://' in evnode_program
 
-- name: Install the service account, the binary and the chain data
+- name: Install the accounts, the binaries and the chain data
   evnode.sequencer_ha.restore:
     state: copied
     unit: "{{ evnode_unit }}"

@@ -1,4 +1,4 @@
 ---
-restore_needs_binary: "{{ not restore_checked.has_binary }}"
+restore_needs_binary: "{{ restore_checked.needs_upload }}"
 # A restore that was interrupted after its commit only has to start the sequencer.
 restore_is_committed: "{{ restore_checked.mode == 'single' }}"

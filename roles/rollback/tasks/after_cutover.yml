@@ -15,7 +15,7 @@
   when: rollback_check.crashing | length > 0
   block:
     - name: Take the joiners out of the new cluster
-      evnode.sequencer_ha.member:
+      evnode.sequencer_ha.member_unit:
         state: following
         cluster: "{{ rollback_cluster }}"
       register: rollback_withdrawn

@@ -14,7 +14,7 @@
       when: rollback_status.status.is_head_rejected | default(false)
 
     - name: Run the node as a full node
-      evnode.sequencer_ha.member:
+      evnode.sequencer_ha.member_unit:
         state: following
         cluster: "{{ rollback_cluster }}"
       register: rollback_following

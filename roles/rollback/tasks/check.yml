@@ -16,6 +16,14 @@
   register: rollback_status
   ignore_errors: true # the next task reports the members that could not be read
 
+- name: Check for a fork
+  ansible.builtin.import_role:
+    name: evnode.sequencer_ha.verification
+    tasks_from: compare.yml
+  vars:
+    verification_source: rollback_status
+  when: rollback_can_be_refused
+
 - name: Check that a rollback is possible
   evnode.sequencer_ha.decide:
     about: check_rollback

@@ -48,7 +48,7 @@
   when: rollback_check.behind | length > 0
 
 - name: Remove a member that never joined the cluster
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_removal:
     state: cleaned_up
     cluster: "{{ rollback_cluster }}"
     watch_port: "{{ evnode_http_port }}"
@@ -57,15 +57,14 @@
 
 - name: Hand block production over to the single sequencer
   ansible.builtin.include_role:
-    name: evnode.sequencer_ha.raft_bootstrap
-    tasks_from: handover.yml
+    name: evnode.sequencer_ha.handover
   vars:
-    raft_bootstrap_to: single
-    raft_bootstrap_cluster: "{{ rollback_cluster }}"
-    raft_bootstrap_members: "{{ rollback_cluster.members | selectattr('name', 'in', discovery_chain.raft_members) }}"
-    raft_bootstrap_floor: "{{ rollback_check.floor }}"
-    raft_bootstrap_planned: "{{ rollback_check.is_planned }}"
-    raft_bootstrap_trust: "{{ evnode_rollback_trust | length > 0 or rollback_check.is_sequencer_complete }}"
+    handover_to: single
+    handover_cluster: "{{ rollback_cluster }}"
+    handover_members: "{{ rollback_cluster.members | selectattr('name', 'in', discovery_chain.raft_members) }}"
+    handover_floor: "{{ rollback_check.floor }}"
+    handover_planned: "{{ rollback_check.is_planned }}"
+    handover_trust: "{{ evnode_rollback_trust | length > 0 or rollback_check.is_sequencer_complete }}"
   when: inventory_hostname in discovery_chain.raft_members
 
 - name: Evaluate the handover results

@@ -10,11 +10,11 @@
     timeout: "{{ evnode_health_timeout | int }}"
   register: rollback_awaited
   ignore_errors: true # report.yml lists the host
-  when: raft_bootstrap_handover is defined and (raft_bootstrap_handover is failed or raft_bootstrap_handover is unreachable)
+  when: handover_result is defined and (handover_result is failed or handover_result is unreachable)
 
 # While a member is unreachable, the sequencer's host keeps serving the handover's result, which that member waits for.
 - name: Remove the cluster's files and restore the sequencer's unit
-  evnode.sequencer_ha.member:
+  evnode.sequencer_ha.member_removal:
     state: cleaned_up
     cluster: "{{ rollback_cluster }}"
     watch_port: "{{ evnode_http_port }}"

@@ -36,13 +36,6 @@
   run_once: true
   when: rotate_jwt
 
-- name: Find the execution client
-  ansible.builtin.import_role:
-    name: evnode.sequencer_ha.discovery
-    tasks_from: client.yml
-    rolespec_validate: false
-  when: rotate_jwt
-
 - name: Check that the execution client's unit is known
   ansible.builtin.assert:
     that:
@@ -52,9 +45,7 @@
       {{ rotate_unknown | join(', ') }}. Set evnode_execution_service to that unit. Nothing was changed.
     quiet: true
   vars:
-    rotate_unknown: >-
-      {{ ansible_play_hosts | zip(ansible_play_hosts | map('extract', hostvars, ['discovery_client', 'client_unit']))
-         | rejectattr('1') | map('first') | list }}
+    rotate_unknown: "{{ ansible_play_hosts | reject('in', discovery_chain.execution_units) | list }}"
   run_once: true
   when: rotate_jwt and evnode_named_client_unit | length == 0
 

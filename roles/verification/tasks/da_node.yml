@@ -3,11 +3,7 @@
 - name: Query the DA node
   evnode.sequencer_ha.node_status_info:
     unit: "{{ evnode_unit }}"
-    endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) if verification_may_lead | bool else [] }}"
-  vars:
-    # Transferring leadership away is the remedy for a leader whose own DA node hangs.
-    verification_may_lead: >-
-      {{ 'lead' not in evnode_run_tags or inventory_hostname == (evnode_successor | default('', true) or evnode_leader | default('')) }}
+    endpoints: "{{ discovery_chain.endpoints[inventory_hostname] | default([]) }}"
   timeout: 60
   register: verification_da
 - name: Check that the DA node responds

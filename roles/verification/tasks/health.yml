@@ -14,7 +14,7 @@
     newest: 1
     compare: 20 # beyond what the watch service has compared
     # Only if a block is overdue: long enough for a failover, or for members that this run has just started.
-    grow_timeout: "{{ [evnode_block_timeout | float, 300] | min if (raft_bootstrap_recovery | default({})).start | default([]) else 10 }}"
+    grow_timeout: "{{ [evnode_block_timeout | float, 300] | min if (recovery_plan | default({})).start | default([]) else 10 }}"
   timeout: 720
   register: verification_health
   no_log: true # it may hold a DA token
@@ -22,13 +22,19 @@
   ignore_unreachable: true
   when: not (discovery_self | default({})).unreachable | default(false) # an earlier task has already waited for it
 
+- name: Check for a fork
+  ansible.builtin.import_tasks:
+    file: compare.yml
+  vars:
+    verification_source: verification_health
+
 - name: Compute the health of the chain
   evnode.sequencer_ha.decide:
     about: summarize_run
     values:
       cutover: "{{ raft_bootstrap_outcome | default({}) }}"
       rollback: "{{ rollback_outcome | default({}) }}"
-      recovery: "{{ raft_bootstrap_recovery | default({}) }}"
+      recovery: "{{ recovery_plan | default({}) }}"
       others_continue: "{{ verification_others_continue | default(false) }}"
       verified: "{{ verification_result is defined }}"
   run_once: true

@@ -5,6 +5,7 @@
     unit: "{{ evnode_unit }}"
     da: "{{ verification_reads_da | default(false) }}" # for the choice of a successor
     reach: true
+    endpoints: "{{ verification_endpoints | default([]) }}"
   timeout: 300
   register: verification_reference
 

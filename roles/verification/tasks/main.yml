@@ -15,6 +15,12 @@
   timeout: "{{ evnode_block_timeout | int + 300 }}"
   register: verification_status
 
+- name: Check for a fork
+  ansible.builtin.import_tasks:
+    file: compare.yml
+  vars:
+    verification_source: verification_status
+
 - name: Compare the members
   evnode.sequencer_ha.decide:
     about: verify_cluster

@@ -7,13 +7,15 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
 import shutil
 import tempfile
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_config
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import nftables_service
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients import proxy_files
 from lab.network import has_ipv6
 from tests.integration.proxy.world import World
 
@@ -21,16 +23,33 @@ IPV4, IPV6 = "10.87.255.", "fd00:87::"
 
 
 @pytest.fixture
-def make_world(monkeypatch):
+def tune(monkeypatch, tmp_path_factory):
+    """Return a function that changes the numbers at the top of the configuration, in a copy of the templates."""
+    templates = shutil.copytree(proxy_files.TEMPLATES, tmp_path_factory.mktemp("role") / "templates")
+    monkeypatch.setattr(proxy_files, "TEMPLATES", templates)
+
+    def set_numbers(**numbers):
+        config = templates / "haproxy.cfg.j2"
+        for name, number in numbers.items():
+            text, count = re.subn(rf"set {name} = \d+", f"set {name} = {number}", config.read_text())
+            assert count == 1
+            config.write_text(text)
+
+    return set_numbers
+
+
+@pytest.fixture
+def make_world(monkeypatch, tune):
     if os.geteuid() != 0 or not shutil.which("haproxy"):
         pytest.skip("needs root and HAProxy")
     with contextlib.ExitStack() as stack:
         # HAProxy's account cannot enter tmp_path.
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         os.chmod(directory, 0o755)
-        monkeypatch.setattr(client_proxy, "PROXY_DIR", directory)
+        for module in (client_proxy, nftables_service):
+            monkeypatch.setattr(module, "PROXY_DIR", directory)
         monkeypatch.setattr(client_proxy, "RUN_DIR", directory)
-        monkeypatch.setattr(proxy_config, "MAX_CONNECTIONS", 100)
+        tune(max_connections=100)
         for name in ("_TIMEOUT_S", "_METRICS_TIMEOUT_S"):  # for a busy machine
             monkeypatch.setattr(proxy_probe, name, 20)
         yield lambda prefix=IPV4, **options: World(stack, prefix, **options)

@@ -11,8 +11,8 @@ import sys
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_config
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_key
+from tests.integration.proxy.world import render_config
 
 _AS_NOBODY = """
 import os, socket, sys
@@ -32,14 +32,13 @@ def ask(unit, line):
 
 
 def make_released_world(make_world, listen="loopback"):
-    render_global = proxy_config._render_global
-
-    def render_with_cli(unit):
-        return [*render_global(unit), f"    stats socket '{client_proxy.stats_socket_path(unit)}' mode 666 level user"]
+    def render_with_cli(unit, proxy, routes):
+        config = render_config(unit, proxy, routes).partition("# Not HAProxy's CLI")[0]
+        cli = f"    stats socket '{client_proxy.stats_socket_path(unit)}' mode 666 level user"
+        return config.replace("\nglobal\n", f"\nglobal\n{cli}\n")
 
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(proxy_config, "_render_global", render_with_cli)
-        patch.setattr(proxy_config, "_render_stats", lambda _unit: [])
+        patch.setattr("tests.integration.proxy.world.render_config", render_with_cli)
         patch.setattr(proxy_key, "_PREFIX", "")
         world = make_world(listen=listen, can_reload=True)
     world.elect("c")

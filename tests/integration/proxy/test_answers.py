@@ -8,8 +8,9 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._drain import drain_mark
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.reach import list_ports, read_reach
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, drain_mark, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.client_probe import DRAINED_ROUTE, ClientProbe
 from lab.shell import wait_for

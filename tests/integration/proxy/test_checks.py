@@ -11,11 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy, proxy_rules
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.client_path import read_client_path
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_key, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients import proxy_files
 from lab.shell import wait_for
 from tests.integration.proxy.world import OWN_PORT, PORTS, PROXY_UID, Server, get
 
@@ -92,7 +93,7 @@ def test_an_upgrade_that_has_not_switched_the_rules_yet_is_reported_as_such(make
     world.elect("c")
     Path(client_proxy.record_path("a")).write_text(json.dumps(dict(list(world.a.proxy._asdict().items())[:7])))
     status, is_serving = read(world.a)
-    assert (status["is_outdated"], status["leaders"], status["error"], is_serving) == (True, ["c"], None, None)
+    assert (status["is_outdated"], status["leaders"], status["error"], is_serving) == (True, [], None, None)
 
 
 def test_a_service_that_has_moved_is_found(make_world):
@@ -104,3 +105,9 @@ def test_a_service_that_has_moved_is_found(make_world):
     with world.a.inside():
         Server(world, "a", world.a.other_address, PORTS[1])
     assert read(world.a)[0]["moved"] == list(PORTS)
+
+
+def test_the_kernel_accepts_the_sample_rules_before_the_account_exists(make_world):
+    rules = proxy_rules.insert_uid(proxy_files.render_sample_rules("new"), "new", 0)
+    assert "tproxy" in rules
+    make_world().a.load_rules(rules)

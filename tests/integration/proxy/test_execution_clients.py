@@ -13,9 +13,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_evm
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import rpc_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from lab.shell import wait_for
 from tests.integration.proxy.world import OWN_PORT, PORTS, WATCH_PORT, Server, get, open_websocket, post
 
@@ -59,7 +60,7 @@ def wait_for_health(world, wanted):
 
 def wait_until_held(host, server="hold"):
     def is_missing():
-        rows = proxy_probe.read_stats(host.name, host.proxy)
+        rows = proxy_probe.read_stats(host.name)
         return (
             None if any(row["svname"] == server and int(row["wretr"]) + int(row["wredis"]) for row in rows) else "none"
         )
@@ -198,8 +199,8 @@ def test_a_refused_websocket_does_not_divert_later_calls(make_world):
     assert [(each.member, each.port) for each in world.received] == [("c", PORTS[0])]
 
 
-def test_a_filter_call_waits_for_a_client_that_is_not_current(make_world, monkeypatch):
-    monkeypatch.setattr(proxy_evm, "_BRIDGE_RESTART", "fall 3")
+def test_a_filter_call_waits_for_a_client_that_is_not_current(make_world, tune):
+    tune(restart_checks=3)
     world = start(make_world, "c", **LOCAL_FILTERS)
     websocket, head = open_websocket(world.connect()), world.heads["a"]
     head.is_stale = head.is_unconfirmed = True
@@ -249,8 +250,8 @@ def test_a_websocket_survives_a_restart_of_all_watch_services(make_world):
 
 
 @pytest.mark.parametrize("options", [{}, {"listen": "loopback"}, {"is_peered": True}], ids=str)
-def test_only_requests_to_a_former_leaders_frozen_client_are_ended(make_world, monkeypatch, options):
-    monkeypatch.setattr(proxy_evm, "_FROZEN_CHECKS", 2)
+def test_only_requests_to_a_former_leaders_frozen_client_are_ended(make_world, tune, options):
+    tune(frozen_checks=2)
     world = make_world(**options)
     with ThreadPoolExecutor() as pool:
         requests = {}
@@ -269,3 +270,18 @@ def test_only_requests_to_a_former_leaders_frozen_client_are_ended(make_world, m
             world.may_answer.set()
         assert requests["b"].result() == 202
     assert world.receivers() == ["b", "c"]
+
+
+@pytest.mark.parametrize("listen", ["private", "loopback"])
+@pytest.mark.parametrize("websocket_port", PORTS)
+def test_the_own_port_follows_the_roles_of_the_ports_and_not_their_order(make_world, listen, websocket_port):
+    world = start(make_world, "c", is_peered=True, listen=listen, websocket_port=websocket_port)
+    world.only_websockets = websocket_port
+    assert post(connect_like_nginx(world)) == 202
+    assert [(each.member, each.port) for each in world.received] == [("c", sum(PORTS) - websocket_port)]
+    open_websocket(connect_like_nginx(world))
+    with world.a.inside():
+        rpc_probe.require_served("a", world.a.proxy, world.routes)
+        world.only_websockets = sum(PORTS) - websocket_port
+        with pytest.raises(HaError, match=f"a JSON-RPC request gets status 403, .* at port {websocket_port}"):
+            rpc_probe.require_served("a", world.a.proxy, world.routes)

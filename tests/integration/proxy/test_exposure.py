@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_key
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
 from tests.integration.proxy.world import OWN_PORT, PORTS, Server, get, post
 

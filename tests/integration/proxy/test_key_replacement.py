@@ -23,13 +23,13 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients impor
     nftables_service,
     proxy,
     proxy_host,
-    proxy_units,
     states,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_key, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import systemd, tools
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.service_names import PROXY, service_unit
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients import proxy_files
 from lab.shell import wait_for
 from tests.integration.proxy.released import ask, make_released_world
 from tests.integration.proxy.test_checks import read
@@ -54,6 +54,7 @@ BEFORE_SWITCH = STEPS[: STEPS.index("proxy_rekeyed")]
 class Stage:
     def __init__(self, world, unit_dir):
         self.world, self.unit_dir, self.relays = world, str(unit_dir), {}
+        self.recorded = {}
         self.old_keys = [proxy_key.read_key(name) for name in world.hosts]
 
     def run(self, steps=STEPS, names="abc", *, check=False):
@@ -62,6 +63,7 @@ class Stage:
             for state in steps:
                 if state == "read":
                     self.relays = {name: proxy_host.read_relay(name, OWN_PORT) for name in names}
+                    self.recorded = {name: proxy_host.select_recorded(client_proxy.read_proxy(name)) for name in names}
                     continue
                 for call in [pool.submit(self._call, state, name, check) for name in names]:
                     changes += call.result().get("changes", call.result().get("pending", []))
@@ -73,7 +75,13 @@ class Stage:
             name=name, unit=name, unit_dir=self.unit_dir, me={"address": host.address}, profile={"execution": True}
         )
         spec = {"ports": PORTS, "watch_port": WATCH_PORT, "members": host.proxy.members, "is_peered": False}
-        reading = {"ports": None, "relay": self.relays[name], "local": {"can_route": True, "node_uid": NODE_UID}}
+        reading = {
+            "ports": None,
+            "websocket_port": None,
+            "recorded": self.recorded[name],
+            "relay": self.relays[name],
+            "local": {"can_route": True, "node_uid": NODE_UID},
+        }
         request = states.Request(
             member,
             check,
@@ -87,8 +95,14 @@ class Stage:
             reading,
             None,
         )
+        options = {
+            "name": name,
+            "profile": {"unit": name, "execution": True},
+            "cluster": {"members": [{"name": name, "address": host.address}]},
+        }
+        texts = proxy_files.render_for_state(state, options, request._asdict())
         with host.inside():
-            return states.STATES[state](request)
+            return states.STATES[state](request._replace(**texts))
 
     def assert_finished(self):
         for host in self.world.hosts.values():
@@ -106,9 +120,10 @@ def stage(make_world, monkeypatch, tmp_path):
     world = make_released_world(make_world)
     services = {service_unit(PROXY, name): host for name, host in world.hosts.items()}
     for service, host in services.items():
+        files = proxy_files.render_files(host.name, host.proxy, world.routes)
         for name, text in (
-            (service, proxy_units.render_proxy_unit(host.name, tools.find("haproxy"))),
-            (proxy_units.socket_unit(host.name), proxy_units.render_socket_unit(host.name, host.proxy)),
+            (service, files["service"].replace(client_proxy.HAPROXY_PLACEHOLDER, tools.find("haproxy"))),
+            (client_proxy.socket_unit(host.name), files["socket"]),
         ):
             (tmp_path / name).write_text(text)
             (tmp_path / name).chmod(0o644)

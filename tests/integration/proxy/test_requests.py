@@ -12,12 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import (
-    proxy_rules,
-    proxy_servers,
-)
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_peers, drain
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy_rules
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._drain import backlog, drain
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import ExecutionClient, ExecutionError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_peers
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import join_address
 from lab.shell import wait_for
@@ -137,7 +135,7 @@ def test_the_last_leader_takes_requests_while_there_is_none_unless_it_is_drained
 def test_a_client_is_drained_unless_it_stays_connected_to_all_peers(make_world, prefix, monkeypatch):
     world, port = make_world(prefix, is_peered=True), PORTS[1]
     enodes = {name: f"enode://id@{join_address(host.address, port)}" for name, host in world.hosts.items()}
-    monkeypatch.setattr(drain, "read_peers", lambda _unit: client_peers.Peers("geth", enodes, None, None))
+    monkeypatch.setattr(backlog, "read_peers", lambda _unit: client_peers.Peers("geth", enodes, None, None))
     with world.a.inside():
         for source, target in ((world.a, world.b), (world.c, world.a)):
             assert drain.with_proxy_ports("a", [1], stops_client=False) == [1, *PORTS]
@@ -231,9 +229,8 @@ def test_a_request_outlasts_a_disagreement_about_the_leader(make_world):
 
 
 @pytest.mark.parametrize("options", [{}, {"listen": "loopback"}, {"is_peered": True}], ids=str)
-def test_a_request_that_a_cut_off_leader_never_acknowledges_gets_an_error(make_world, monkeypatch, options):
-    for name in ("HOLD_S", "_PEERED_ACK_TIMEOUT_S"):
-        monkeypatch.setattr(proxy_servers, name, 3)
+def test_a_request_that_a_cut_off_leader_never_acknowledges_gets_an_error(make_world, tune, options):
+    tune(hold_s=3, peered_ack_timeout_s=3)
     world = make_world(**options)
     world.elect("c")
     rule = f"iif eth0 tcp dport {{ {PORTS[0]}, {OWN_PORT} }} tcp flags & syn == 0 drop"
@@ -241,8 +238,8 @@ def test_a_request_that_a_cut_off_leader_never_acknowledges_gets_an_error(make_w
     assert post(world.a.connect(world.loopback) if "listen" in options else world.connect()) == 502
 
 
-def test_a_request_that_fills_the_drained_leaders_buffers_is_held_too(make_world, monkeypatch):
-    monkeypatch.setattr(proxy_servers, "_PEERED_ACK_TIMEOUT_S", 1)
+def test_a_request_that_fills_the_drained_leaders_buffers_is_held_too(make_world, tune):
+    tune(peered_ack_timeout_s=1)
     world = make_world()
     world.elect("c")
     with world.c.inside():

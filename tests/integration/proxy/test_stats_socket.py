@@ -10,13 +10,12 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy, proxy_config
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.proxy_host import read_haproxy_version
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_key, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import systemd
 from tests.integration.proxy.released import ask, make_released_world
 from tests.integration.proxy.test_checks import read
-from tests.integration.proxy.world import OWN_PORT, post
+from tests.integration.proxy.world import OWN_PORT, post, render_config
 
 
 def test_another_account_can_only_read_the_statistics(make_world):
@@ -44,7 +43,7 @@ def test_a_reload_closes_the_cli_and_drops_its_changes(make_world, monkeypatch):
             ask("c", f"add acl #{line.split()[0]} {world.client_address}")
     assert (post(host.connect("127.0.0.1")), post(world.connect(OWN_PORT, address=host.address))) == (403, 403)
 
-    Path(client_proxy.config_path("c")).write_text(proxy_config.render_config("c", host.proxy, read_haproxy_version()))
+    Path(client_proxy.config_path("c")).write_text(render_config("c", host.proxy, world.routes))
     monkeypatch.setattr(systemd, "read_main_pid", lambda _service: host.haproxy.pid)
     proxy.reload("c", host.proxy)
     world.elect("c")

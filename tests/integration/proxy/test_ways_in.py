@@ -13,13 +13,13 @@ import sys
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import nftables_service, proxy_rules
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import drain
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._drain import drain
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import socket_priority
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_file import (
     service_settings,
     split_variable,
 )
-from tests.integration.proxy.world import NODE_UID, PORTS, post
+from tests.integration.proxy.world import NODE_UID, PORTS, post, render_rules
 
 HAS_BR_NETFILTER = os.path.isdir("/proc/sys/net/bridge")
 BR_NETFILTER = pytest.param(
@@ -152,7 +152,7 @@ def test_the_commands_of_nftables_service_keep_the_rules_and_always_load_the_hos
             return subprocess.run(["nft", "list", "tables"], check=True, capture_output=True, text=True).stdout
 
     with open(proxy_rules.rules_path("a"), "w") as rules:
-        rules.write(proxy_rules.render_rules("a", world.a.proxy))
+        rules.write(render_rules("a", world.a.proxy))
     for name in ("ExecStart", "ExecReload", "ExecStop"):
         assert ("inet filter" in list_tables_after(name)) == (name != "ExecStop")
         assert post(world.connect()) == 202

@@ -21,15 +21,19 @@ import typing as t
 from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import (
-    proxy_config,
     proxy_rules,
     proxy_sockets,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.proxy_host import read_haproxy_version
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy, proxy_key, proxy_probe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.proxy_host import (
+    HAS_KEEPALIVE_OPTIONS,
+    read_haproxy_version,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy, proxy_key, proxy_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import nftables
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.host_port import split_address
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.ip_stack import has_ipv6_stack
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import client_routes
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients import proxy_files
 from lab.network import inside
 from lab.shell import wait_for
 
@@ -48,6 +52,15 @@ os.execvp(sys.argv[2], sys.argv[2:])
 
 def sh(script):
     subprocess.run(["sh", "-euc", script], check=True)
+
+
+def render_config(unit, proxy, routes):
+    files = proxy_files.render_files(unit, proxy, routes)
+    return files["config" if read_haproxy_version() >= HAS_KEEPALIVE_OPTIONS else "config_for_old_haproxy"]
+
+
+def render_rules(unit, proxy):
+    return proxy_rules.insert_uid(proxy_files.render_rules(unit, proxy), unit, proxy.uid)
 
 
 class Received(t.NamedTuple):
@@ -97,6 +110,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.server.server_address[1] == WATCH_PORT and self.path != "/leader":
             self.reply(200 if (self.server.name, self.path) in self.server.world.watch_routes else 404)
             return
+        only_websockets = self.server.world.only_websockets
+        if self.headers.get("Upgrade") and only_websockets not in (None, self.server.server_address[1]):
+            self.reply(403)
+            return
         if self.path == "/refused":
             self.reply(400)
             return
@@ -118,7 +135,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         length = int(self.headers["Content-Length"])
         body = self.rfile.read(length)
-        if len(body) == length:
+        if self.server.server_address[1] == self.server.world.only_websockets:
+            self.reply(403)  # as reth
+            return
+        is_test_of_proxy = b"eth_chainId" in body and "X-Evnode-Proxy" in self.headers
+        if len(body) == length and not is_test_of_proxy:
             port = self.server.server_address[1]
             self.server.world.received.append(Received(self.server.name, port, body, self.headers))
         if body == b"slow":
@@ -167,16 +188,14 @@ class Host:
             self.services = [Server(world, name, *listener) for listener in proxy.listeners]
             self.watch = Server(world, name, self.address, WATCH_PORT)
             self.sockets = [self._listen(sock.address) for sock in proxy_sockets.list_sockets(proxy)]
-            nftables.load_rules(proxy_rules.render_rules(name, proxy))
+            nftables.load_rules(render_rules(name, proxy))
         runtime = Path(client_proxy.stats_socket_path(name)).parent
         runtime.mkdir()
         os.chown(runtime, PROXY_UID, PROXY_UID)
         Path(client_proxy.record_path(name)).write_text(json.dumps(proxy._asdict()))
-        Path(proxy_config.server_state_path(name)).write_text(proxy_config.render_server_state(proxy))
-        config = proxy_config.render_config(
-            name, proxy, read_haproxy_version(), has_local_filters=world.has_local_filters
-        )
-        Path(client_proxy.config_path(name)).write_text(config)
+        server_state = proxy_files.render_files(name, proxy, world.routes)["server_state"]
+        Path(client_proxy.server_state_path(name)).write_text(server_state)
+        Path(client_proxy.config_path(name)).write_text(render_config(name, proxy, world.routes))
         self.start()
 
     def inside(self):
@@ -186,6 +205,8 @@ class Host:
         host, port = split_address(address)
         sock = self.world.stack.enter_context(socket.socket(socket.AF_INET6 if ":" in host else socket.AF_INET))
         sock.setsockopt(*((socket.IPPROTO_IPV6, _IPV6_TRANSPARENT) if ":" in host else (0, _IP_TRANSPARENT)), 1)
+        if host == "::":
+            sock.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 1)
         sock.bind((host, int(port)))
         sock.listen(1024)
         return sock
@@ -213,7 +234,7 @@ class Host:
             return None
 
     def stats(self, backend, server):
-        rows = proxy_probe.read_stats(self.name, self.proxy)
+        rows = proxy_probe.read_stats(self.name)
         return next(row for row in rows if (row["# pxname"], row["svname"]) == (backend, server))
 
     def wait_until(self, backend, member, wanted):
@@ -255,7 +276,7 @@ class Host:
 
     def load_rules(self, script=None):
         with self.inside():
-            nftables.load_rules(script or proxy_rules.render_rules(self.name, self.proxy))
+            nftables.load_rules(script or render_rules(self.name, self.proxy))
 
 
 class World:
@@ -271,7 +292,10 @@ class World:
         is_evm=True,
         can_reload=False,
         has_local_filters=False,
+        websocket_port=None,
+        rpc=None,
     ):
+        self.routes, self.only_websockets = client_proxy.Routes(has_local_filters, websocket_port), None
         self.can_reload, self.has_local_filters = can_reload, has_local_filters
         self.heads, self.may_answer = {name: ClientHead() for name in "abc"}, threading.Event()
         stack.callback(self.may_answer.set)
@@ -293,6 +317,8 @@ class World:
                 [(address, port) for port in PORTS], OWN_PORT, WATCH_PORT, members, own, is_evm, is_peered,
                 uid=PROXY_UID, routes_local=not is_peered, node_uid=NODE_UID if is_evm else None,
                 relays=relays if listen == "loopback" else {},
+                rpc_port=rpc["port"] if rpc else 0,
+                rpc_addresses=proxy_sockets.list_rpc_addresses(rpc, own, has_ipv6=has_ipv6_stack()) if rpc else [],
             )  # fmt: skip
             self.hosts[name] = Host(self, name, proxy, f"{prefix}{number}")
         self.a, self.b, self.c = self.hosts.values()

@@ -16,17 +16,18 @@ from packaging.requirements import Requirement
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings import awx_templates
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.awx_templates import find_template
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import ACTIONS, STAGES
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import STAGES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.rules import RULES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import PASSED_ON, convert_setting, specs
 from lab.errors import LabError
-from lab.testkit.awx import OBJECTS, TEMPLATES, WORKFLOW, accept_answers, read_survey
+from lab.testkit.awx import OBJECTS, TEMPLATES, UPGRADE_WORKFLOW, WORKFLOW, accept_answers, read_survey
 
 CHECKOUT = Path(__file__).parents[3]
 README = (CHECKOUT / "awx" / "README.md").read_text(encoding="utf-8")
-LAUNCHABLE = {**TEMPLATES, WORKFLOW["name"]: WORKFLOW}
+LAUNCHABLE = {**TEMPLATES, WORKFLOW["name"]: WORKFLOW, UPGRADE_WORKFLOW["name"]: UPGRADE_WORKFLOW}
 PLAYBOOKS = {path.stem for path in (CHECKOUT / "playbooks").glob("*.yml")}
-OPERATOR_ROLES = dict(re.findall(r'^\| (?:Workflow )?"(evnode: [^"]+)" \|[^|]+\| (\w+) \|', README, re.MULTILINE))
+TABLE = re.findall(r'^\| (?:Workflow )?"(evnode: [^"]+)" \|[^|]+\| (\w+) \| ?(\w*) \|', README, re.MULTILINE)
+OPERATOR_ROLES = {name: role for name, role, _approvers in TABLE}
 ADMINISTRATOR_TASKS = set(
     re.findall(r"`(\w+)`", README.partition("### Tasks for administrators")[2].partition("\n#")[0])
 )
@@ -34,11 +35,14 @@ ADMINISTRATOR_TASKS = set(
 PRIVILEGED = {
     "evnode_allow_unguarded", "evnode_approved_plan", "evnode_execution_program", "evnode_program",
     "evnode_resume_accept_lag", "evnode_resume_destroyed", "evnode_rollback_trust", "evnode_take_over",
+    "evnode_accept_forced_inclusion", "evnode_accept_unverified_hosts", "evnode_execution_chain_file",
+    "evnode_backup_secrets",
 }  # fmt: skip
+PRIVILEGED_PLAYBOOKS = {f"playbooks/{name}.yml" for name in ("adopt", "drill", "migrate", "remove")}
 # The inputs of the tasks for administrators.
-WITHOUT_SURVEY = re.compile(r"evnode_(restore_\w+|new_\w+_file|uninstall)")
+WITHOUT_SURVEY = re.compile(r"evnode_(restore_\w+|new_\w+_file)")
 SHELL_COMMAND = re.compile(r"(sudo|systemctl|journalctl|ss|ip|nft|cat|ls|rm|mv|cp|kill|curl|df|docker) ")
-IMAGE_PYTHON = {"fedora:42": "3.13"}
+IMAGE_PYTHON = {"fedora:45": "3.15"}
 
 
 def test_every_template_refers_to_existing_objects() -> None:
@@ -48,15 +52,66 @@ def test_every_template_refers_to_existing_objects() -> None:
     for template in TEMPLATES.values():
         assert (CHECKOUT / template["playbook"]).exists()
         assert template["project"] in projects and template["execution_environment"] in images
-        assert {tag for tag in template.get("job_tags", "").split(",") if tag} <= {*STAGES, *ACTIONS, *PLAYBOOKS}
         assert {*read_survey(template), *template.get("extra_vars", {})} <= defaults.keys()
 
 
-def test_workflow_requires_approval_between_plan_and_migration() -> None:
-    nodes = {node["identifier"]: node for node in WORKFLOW["simplified_workflow_nodes"]}
-    assert nodes["plan"]["success_nodes"] == ["approve"] and nodes["approve"]["success_nodes"] == ["migrate"]
-    assert "approval_node" in nodes["approve"]
-    assert {nodes[name]["unified_job_template"] for name in ("plan", "migrate")} <= TEMPLATES.keys()
+def test_no_template_becomes_a_migration_if_its_job_tag_is_cleared():
+    migrations = {name for name, each in TEMPLATES.items() if each["playbook"].endswith("migrate.yml")}
+    assert migrations == {"evnode: migrate", "evnode: take over the run lock"}
+    assert [name for name, each in TEMPLATES.items() if each["job_tags"]] == ["evnode: take over the run lock"]
+
+
+def test_every_template_that_changes_something_offers_a_preview():
+    prompts = ("ask_job_type_on_launch", "ask_diff_mode_on_launch")
+    without = {name for name, each in TEMPLATES.items() if not all(map(each.get, prompts))}
+    assert without == {"evnode: status", "evnode: verify", "evnode: plan"}
+
+
+@pytest.mark.parametrize("workflow", [WORKFLOW, UPGRADE_WORKFLOW], ids=["migration", "upgrade"])
+def test_a_workflow_changes_nothing_before_its_approval(workflow):
+    preview, approval, change = workflow["simplified_workflow_nodes"]
+    assert preview["unified_job_template"] == "evnode: plan" or preview["job_type"] == "check"
+    assert preview["success_nodes"] == [approval["identifier"]] and "approval_node" in approval
+    assert approval["success_nodes"] == [change["identifier"]] and change["unified_job_template"] in TEMPLATES
+
+
+def test_the_inventory_cannot_add_a_binary_to_an_approved_upgrade():
+    assert accept_answers(UPGRADE_WORKFLOW, {}) == dict.fromkeys(read_survey(UPGRADE_WORKFLOW), "")
+
+
+def test_the_teams_get_the_permissions_of_the_table():
+    granted = {
+        (grant["team"], name): {"approval": "Approve"}.get(grant["role"], grant["role"].title())
+        for grant in OBJECTS["controller_roles"]
+        for name in (*grant.get("workflows", ()), *grant.get("job_templates", ()))
+    }
+    listed = {("evnode operators", name): role for name, role in OPERATOR_ROLES.items()}
+    assert granted == listed | {("evnode approvers", name): role for name, _operators, role in TABLE if role}
+    assert ("evnode approvers", UPGRADE_WORKFLOW["name"]) not in granted
+
+
+def test_the_schedules_are_disabled_and_give_valid_answers():
+    answers = {
+        each["unified_job_template"]: accept_answers(
+            TEMPLATES[each["unified_job_template"]], each.get("extra_data", {})
+        )
+        for each in OBJECTS["controller_schedules"]
+        if each["enabled"] is False
+    }
+    assert answers == {"evnode: status": {"evnode_fail_on_degraded": "true"}, "evnode: backup": {}}
+
+
+def test_the_load_passes_on_every_key_of_every_object():
+    load = (CHECKOUT / "awx" / "load.yml").read_text(encoding="utf-8")
+    nodes = [node for each in OBJECTS["controller_workflows"] for node in each["simplified_workflow_nodes"]]
+    keys = {key for objects in (*OBJECTS.values(), nodes) for each in objects for key in each}
+    assert [name for name in (*OBJECTS, *keys) if not re.search(rf"[.' ]{name}\b(?!:)", load)] == []
+
+
+def test_the_example_has_every_variable_of_the_site():
+    texts = [(CHECKOUT / "awx" / name).read_text(encoding="utf-8") for name in ("load.yml", "controller.yml")]
+    example = yaml.safe_load((CHECKOUT / "awx" / "site.example.yml").read_bytes())
+    assert set(re.findall(r"\bawx_\w+", "".join(texts))) == example.keys()
 
 
 def test_released_templates_keep_their_names_and_start_without_answers() -> None:
@@ -77,14 +132,17 @@ def test_every_answer_that_a_survey_allows_is_a_valid_setting(name: str) -> None
         if question["type"] == "multiplechoice":
             assert all(isinstance(choice, str) for choice in question["choices"])
             values = {convert_setting(variable, choice) for choice in question["choices"]}
-            assert values <= set(setting.get("choices", (False, True)))
+            documented = (
+                re.findall(r"V\((\w+)\)", setting["description"]) if setting["type"] == "raw" else (False, True)
+            )
+            assert values <= set(setting.get("choices", documented))
         elif question["type"] == "integer":
             assert (question["min"], question["max"]) == RULES[variable].limits
         else:
             assert question["type"] == "text" and question.get("min", 0) == int(question["required"])
             # The API and older versions of the UI pass an empty answer on.
             assert convert_setting(variable, "") == setting["default"]
-            assert convert_setting(variable, "a,b") == {"str": "a,b", "list": ["a", "b"]}[setting["type"]]
+            assert convert_setting(variable, "a, b") == {"str": "a, b", "list": ["a", "b"]}[setting["type"]]
 
 
 @pytest.mark.parametrize(
@@ -106,8 +164,10 @@ def test_a_scenario_cannot_pass_what_awx_would_not(name: str, answers: dict[str,
 def test_permission_table_keeps_privileged_templates_from_operators() -> None:
     def is_privileged(template: dict[str, object]) -> bool:
         prompts = {key for key in template if key.startswith("ask_")}
-        harmless = {"ask_verbosity_on_launch", "ask_job_type_on_launch"}
-        return bool(prompts - harmless or PRIVILEGED & read_survey(template).keys())
+        harmless = {"ask_verbosity_on_launch", "ask_job_type_on_launch", "ask_diff_mode_on_launch"}
+        approved = {"evnode_program", "evnode_execution_program"} if template is UPGRADE_WORKFLOW else set()
+        questions = (PRIVILEGED - approved) & read_survey(template).keys()
+        return bool(prompts - harmless or questions or template.get("playbook") in PRIVILEGED_PLAYBOOKS)
 
     expected = {name: "Read" if is_privileged(template) else "Execute" for name, template in LAUNCHABLE.items()}
     assert expected == OPERATOR_ROLES
@@ -119,8 +179,13 @@ def test_operators_need_an_approval_to_replace_a_host_or_to_repair_with_other_se
 
 
 def test_the_code_knows_every_template_and_its_survey() -> None:
-    known = {template.name: (template.tags, set(template.survey)) for template in awx_templates.TEMPLATES}
-    assert known == {name: (each.get("job_tags", ""), set(read_survey(each))) for name, each in LAUNCHABLE.items()}
+    def find_playbook(template):
+        if nodes := template.get("simplified_workflow_nodes"):
+            template = TEMPLATES[nodes[-1]["unified_job_template"]]
+        return template["job_tags"] or Path(template["playbook"]).stem
+
+    known = {each.name: (each.playbook or "migrate", set(each.survey)) for each in awx_templates.TEMPLATES}
+    assert known == {name: (find_playbook(each), set(read_survey(each))) for name, each in LAUNCHABLE.items()}
     roles = [OPERATOR_ROLES[template.name] for template in awx_templates.TEMPLATES]
     assert roles == sorted(roles, key="Read".__eq__), "a message names the first match"
 
@@ -136,7 +201,7 @@ def is_provided_for(tags: Collection[str], variables: Collection[str]) -> bool:
 def has_survey(variables: Collection[str]) -> bool:
     """Return whether one template asks for all these variables, or they belong to a task for administrators."""
     asked = [name for name in variables if not WITHOUT_SURVEY.fullmatch(name)]
-    return any(find_template(template.tags.split(","), asked) for template in awx_templates.TEMPLATES)
+    return any(find_template([template.playbook], asked) for template in awx_templates.TEMPLATES)
 
 
 def test_every_command_in_a_message_has_a_template_or_is_for_administrators() -> None:
@@ -225,8 +290,9 @@ def test_a_command_without_template_is_found(page: str) -> None:
 def test_execution_environment_uses_the_pinned_versions() -> None:
     definition = yaml.safe_load((CHECKOUT / "awx" / "execution-environment.yml").read_text(encoding="utf-8"))
     dependencies, python = definition["dependencies"], IMAGE_PYTHON[definition["images"]["base_image"]["name"]]
-    assert dependencies["python"] == "../requirements.txt"
+    assert dependencies["python"] == "../requirements.txt" and "galaxy" not in dependencies
     lines = (CHECKOUT / "requirements.txt").read_text(encoding="utf-8").splitlines()
     pins = [Requirement(line) for line in lines if line and not line.startswith("#")]
-    (core,) = (pin for pin in pins if pin.name == "ansible-core" and pin.marker.evaluate({"python_version": python}))
+    (core,) = (pin for pin in pins if pin.name == "ansible-core")
+    assert python == (CHECKOUT / ".python-version").read_text(encoding="utf-8").strip()
     assert dependencies["ansible_core"]["package_pip"] == f"ansible-core{core.specifier}"

@@ -6,8 +6,14 @@
 from __future__ import annotations
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import RULES, WARN
-from lab.docs import SELF_EXPLANATORY
+from lab.docs import DOCS, LISTED_ERRORS
 
 
-def test_checks_without_a_row_exist_and_are_simple_errors() -> None:
-    assert [name for name in SELF_EXPLANATORY if WARN in RULES[name].severities or RULES[name].steps] == []
+def test_checks_without_a_row_are_simple_errors() -> None:
+    page = (DOCS / "reference" / "checks.md").read_text(encoding="utf-8")
+    omitted = [rule for rule in RULES.values() if f'<a id="{rule.id}">' not in page and f"### {rule.id}\n" not in page]
+    assert [rule.id for rule in omitted if WARN in rule.severities or rule.steps] == []
+
+
+def test_listed_errors_exist() -> None:
+    assert set(LISTED_ERRORS) <= RULES.keys()

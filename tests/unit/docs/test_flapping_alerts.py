@@ -33,6 +33,7 @@ def scrape(now, *, is_up=True, leads=False, fault=None):
     values |= {"unguarded_height": 0, "proxy_serving": 1, "clients_unanswered_seconds": 0, PORT: 1, DUTIES: 0}
     values['port_reachable,peer="node-2",port="5001",purpose="raft"'] = 1
     values |= {"client_up": 1, "client_height": 1000 + now, "da_can_publish": 1, "da_balance_utia": 10**9}
+    values["client_rules"] = 7
     values |= {DISK: 2**39, 'disk_size_bytes,path="/data"': 2**40}
     if is_up:
         values |= {"up": 1, "leader": int(leads), "height": 1000 + now, "last_block_seconds": now, CHECKPOINT: 7}
@@ -88,6 +89,7 @@ FAULTS = {
     "EvnodePortClosed": (3, {PORT: 0}),
     "EvnodeTwoLeaders": (4, {"leader": 1}),
     "EvnodeFork": (1, {CHECKPOINT: 8}),
+    "EvnodeChainRulesDiffer": (3, {"client_rules": 8}),
     "EvnodeOtherBlock": (1, {"fork_height": 9}),
     "EvnodeSecondBlock": (1, {"unguarded_height": 9}),
     "EvnodeUnguarded": (4, {"guard_seconds": 0}),
@@ -172,6 +174,16 @@ def test_nodes_in_a_crash_loop_are_no_quorum(check):
 
     alerts = ["EvnodeNoQuorum", "EvnodeMemberDown"]
     check(member_at, alerts, since_s=240, rules=alerts, keeps_label=False, steady=True)
+
+
+@pytest.mark.parametrize("skew_s", [-3600, 3600])
+@pytest.mark.parametrize(("stops_at", "alerts"), [(9999, []), (100, ["EvnodeNoBlock", "EvnodeUnguarded"])])
+def test_the_clock_of_the_members_does_not_matter(check, skew_s, stops_at, alerts):
+    def member_at(number, now):
+        times = dict.fromkeys(("last_block_seconds", "guard_seconds"), min(now, stops_at) + skew_s)
+        return scrape(now, leads=number == 1, fault=times)
+
+    check(member_at, alerts, since_s=360, steady=True)
 
 
 def test_a_watch_service_in_a_crash_loop(check):

@@ -17,6 +17,7 @@ import yaml
 from ansible_collections.evnode.sequencer_ha.plugins.modules import sequencer_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.request import STAGES
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.specs import specs
+from lab.releases import RELEASES
 from lab.testkit.manual import make_anchor
 
 CHECKOUT = Path(__file__).parents[3]
@@ -62,9 +63,10 @@ def test_links_resolve_in_the_installed_collection() -> None:
     assert {(page.name, file) for page, file in files if file and not is_shipped(page.parent / file)} == set()
 
 
-def test_upgrade_page_lists_every_released_commit() -> None:
-    listed = re.findall(r"^\| `(\w+)` \|", TEXTS[DOCS / "operate" / "upgrade-collection.md"], re.MULTILINE)
-    assert sorted(listed) == sorted(path.stem for path in (CHECKOUT / "tests" / "unit" / "released").glob("*.json"))
+def test_the_data_formats_list_every_released_commit() -> None:
+    section = TEXTS[CHECKOUT / "ARCHITECTURE.md"].partition("### Data formats")[2].partition("\n#")[0]
+    listed = re.findall(r"^\| `(\w+)` \|", section, re.MULTILINE)
+    assert tuple(listed) == RELEASES
 
 
 def test_index_links_to_every_page() -> None:
@@ -75,8 +77,9 @@ def test_index_links_to_every_page() -> None:
 
 def test_readme_quotes_its_results_from_the_measurements() -> None:
     section = TEXTS[CHECKOUT / "README.md"].partition("## Measured results")[2].partition("\n## ")[0]
-    rows = {line for line in section.splitlines() if line.startswith("|")}
-    assert rows and rows <= set(TEXTS[DOCS / "reference" / "measurements.md"].splitlines())
+    figure = re.compile(r"\d+(?:[.,]\d+)*(?: m?s\b)?")
+    quoted = set(figure.findall(section))
+    assert quoted and quoted <= set(figure.findall(TEXTS[DOCS / "reference" / "measurements.md"]))
 
 
 def test_published_references_still_resolve() -> None:
@@ -110,7 +113,7 @@ def test_references_in_code_and_configuration_resolve() -> None:
 
 
 def test_the_files_that_the_architecture_page_names_exist() -> None:
-    paths = re.findall(r"`((?:_\w+|roles|playbooks)/[\w/.]+)`", TEXTS[DOCS / "design" / "architecture.md"])
+    paths = re.findall(r"`((?:_\w+|roles|playbooks)/[\w/.]+)`", TEXTS[CHECKOUT / "ARCHITECTURE.md"])
     roots = (CHECKOUT, CHECKOUT / "plugins" / "module_utils", CHECKOUT / "plugins" / "plugin_utils")
     assert "_handover/host.py" in paths
     assert [path for path in paths if not any((root / path).exists() for root in roots)] == []
@@ -126,10 +129,8 @@ def test_commands_use_existing_playbooks_tags_and_settings() -> None:
     commands = re.findall(r"ansible-playbook ([^`#\n]+)", MANUAL)
     assert len(commands) > 8
     playbooks = {path.stem for path in (CHECKOUT / "playbooks").glob("*.yml")} | {"<playbook>"}
+    commands.remove("awx/load.yml -e @awx/site.yml")  # contacts no member
     for command in commands:
-        if in_a_clone := re.fullmatch(r"migrate\.yml -i inventory(?: --tags (\w+))? *", command):
-            assert command in TEXTS[CHECKOUT / "README.md"] and in_a_clone[1] in {None, *playbooks}, command
-            continue
         # Only the fully qualified name works both in a clone and with the installed collection.
         playbook = re.match(r"evnode\.sequencer_ha\.(\S+) -i inventory", command)
         assert playbook and playbook[1] in playbooks, command

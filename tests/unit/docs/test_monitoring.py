@@ -24,7 +24,7 @@ def test_every_metric_exists(name: str) -> None:
 
 
 def test_every_metric_is_listed() -> None:
-    page = (CHECKOUT / "docs" / "reference" / "metrics.md").read_text(encoding="utf-8")
+    page = (CHECKOUT / "docs" / "operate" / "monitoring.md").read_text(encoding="utf-8")
     assert sorted(re.findall(r"^\| `evnode_ha_(\w+)` \|", page, re.MULTILINE)) == sorted(HELP)
 
 

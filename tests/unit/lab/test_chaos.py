@@ -57,10 +57,16 @@ def test_seeds_cover_every_fault_at_every_trigger() -> None:
 
 def test_every_step_of_a_copy_is_a_trigger() -> None:
     path = CHECKOUT / "roles/data_sync/tasks/copy.yml"
-    checked, *steps = (line.partition("- name: ")[2] for line in path.read_text().splitlines() if "- name: " in line)
-    assert checked.startswith("Check ")
+    steps = [line.partition("- name: ")[2] for line in path.read_text().splitlines() if "- name: " in line]
     # The run lock is marked only in a cluster, and these faults interrupt a migration.
-    others = ("Copy the block store", "Show ", "Let a rollback ", "Make the run lock exclusive again")
+    others = (
+        "Check ",
+        "Read ",
+        "Copy the block store",
+        "Show ",
+        "Let a rollback ",
+        "Make the run lock exclusive again",
+    )
     assert [trigger.event for trigger in COPYING] == [step for step in steps if not step.startswith(others)]
 
 

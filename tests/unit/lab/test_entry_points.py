@@ -35,3 +35,10 @@ def test_the_suites_that_need_a_lab_can_be_collected() -> None:
     suites = ["molecule", "lab/conformance", "lab/celestia"]
     argv = [sys.executable, "-m", "pytest", "--collect-only", "-qq", "-p", "no:cacheprovider", *suites]
     subprocess.run(argv, cwd=CHECKOUT, check=True)
+
+
+def test_help_begins_with_ten_targets_and_lists_each_one_once() -> None:
+    text = subprocess.run(["make", "help"], cwd=CHECKOUT, check=True, capture_output=True, text=True).stdout
+    everyday, others = (re.findall(r"^  ([a-z-]+) ", part, re.MULTILINE) for part in text.split("\n\n"))
+    assert len(everyday) == 10
+    assert sorted(everyday + others) == sorted(re.findall(r"^([a-z-]+):.*## ", MAKEFILE, re.MULTILINE))

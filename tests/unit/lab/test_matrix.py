@@ -36,14 +36,6 @@ def test_a_slow_rtt_sample_on_a_busy_machine_is_no_difference() -> None:
     assert differences([], [(check, "warn", "node-1 -> node-3") for check in ("jitter", "long-way")]) == []
 
 
-def test_only_another_da_node_than_the_stand_in_may_be_unchecked(monkeypatch) -> None:
-    reported = [("da-unchecked", "warn", "node-1")]
-    monkeypatch.delenv("DA_COMMAND", raising=False)
-    assert differences([], reported) == ["said beyond: da-unchecked of node-1"]
-    monkeypatch.setenv("DA_COMMAND", "local-da")
-    assert differences([], reported) == []
-
-
 def test_expected_check_may_list_several_members() -> None:
     (fault,) = faults("[{fault: a, finds: {no-route: [x, y], path-mtu: z}}]")
     assert fault.finds == [("no-route", "x"), ("no-route", "y"), ("path-mtu", "z")]

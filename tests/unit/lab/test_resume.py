@@ -30,7 +30,7 @@ STUBS = f"""
 \techo $@$(S) >>build/started
 \tif [ $@ = "$(FAILING)" ]; then echo "FAILED test_of_$@"; exit 1; fi
 \techo "2 passed in 0.1s"
-standin image proxy-image model-recovery:
+standin image model-recovery:
 \ttrue
 """
 
@@ -77,13 +77,13 @@ def make(checkout: Path, *arguments: str, **variables: str) -> Run:
 
 
 def test_a_clean_checkout_runs_everything_once_and_the_next_run_only_what_failed(checkout: Path) -> None:
-    first = make(checkout, "test-all", FAILING="unit-oldest")
+    first = make(checkout, "test-all", FAILING="unit-ansible")
     assert first.code != 0 and sorted(first.started) == EVERYTHING, first.output
     assert sorted(first.started[: len(QUICK)]) == sorted(QUICK)
-    assert "FAILED unit-tests: test_of_unit-oldest" in first.output
+    assert "FAILED unit-tests: test_of_unit-ansible" in first.output
     second = make(checkout, "test-all")
     # The scenarios keep their own records.
-    assert (second.code, sorted(second.started)) == (0, [SCENARIOS, "unit-oldest"]), second.output
+    assert (second.code, sorted(second.started)) == (0, [SCENARIOS, "unit-ansible"]), second.output
 
 
 @pytest.mark.parametrize(("ci", "started"), [("", sorted(QUICK)), ("true", EVERYTHING)])

@@ -101,6 +101,8 @@ def test_lost_transactions_are_no_service():
         ("closed-port-pair --ports raft", "follower", {"loss", "election"}),
         ("broken-proxy", "follower", {"hang", "election"}),
         ("hung-application", "follower", {"hang", "election"}),
+        ("slow-disk", "follower", {"election"}),
+        ("lost-raft-directory --leader-share 1", "follower", {"loss", "election"}),
     ],
 )
 def test_where_the_client_is_and_what_a_fault_excuses(monkeypatch, arguments, client, excuses):

@@ -17,6 +17,7 @@ import sys
 import tempfile
 import threading
 import typing as t
+import uuid
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
@@ -24,10 +25,19 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._upgrade import formats
 
 ANSWERS = Path(__file__).parent / "answers"
 USER, GROUP = getpass.getuser(), grp.getgrgid(os.getegid()).gr_name
 """The account that runs the tests."""
+
+
+@pytest.fixture(autouse=True)
+def _no_format_number_on_this_machine(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
+    """The run lock writes it, also if its own directories are temporary ones."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(formats, "STATE_DIR", str(tmp_path_factory.getbasetemp() / f"state-{uuid.uuid4()}"))
+        yield
 
 
 @pytest.fixture(autouse=True)

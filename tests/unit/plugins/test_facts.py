@@ -18,7 +18,7 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import published
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, da, discovery, origin
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import config, da, discovery, origin, status
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import history
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types import strays
@@ -35,7 +35,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.readings import ProbeResult, Raw
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Fork, History, Status
 from ansible_collections.evnode.sequencer_ha.plugins.modules import host_info, node_status_info, rtt_info
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import ProfileBuilder
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
 from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
 from tests.unit.plugins.typed_facts import alternatives, fields
@@ -97,9 +97,13 @@ def test_host_info(run_module: t.Any, tmp_path: Path, closed_port: int, has_prof
 
 
 @pytest.mark.parametrize("recorded", ["single", "follower", "raft", None], ids=lambda name: name or "stopped")
-def test_node_status_info(run_module: t.Any, recorded_node: t.Any, closed_port: int, recorded: str | None) -> None:
+def test_node_status_info(
+    run_module: t.Any, recorded_node: t.Any, closed_port: int, monkeypatch: t.Any, recorded: str | None
+) -> None:
     address = recorded_node(recorded).address if recorded else f"127.0.0.1:{closed_port}"
-    result = run_module(node_status_info, {"rpc_address": address, "newest": 2, "da": True})
+    monkeypatch.setattr(status, "find_addresses", lambda asked, **_options: asked._replace(rpc_address=address))
+    monkeypatch.setattr(status.strays, "find", lambda *_unit, **_options: [])  # this machine may run a lab
+    result = run_module(node_status_info, {"unit": "no-such-unit", "newest": 2, "da": True})
     assert bool(result["status"]["headers"]) is bool(recorded)
     assert list(mismatches(result["status"], Status)) == []
     assert list(mismatches(result["earlier"], Status)) == []
@@ -128,7 +132,7 @@ def test_sequencer_info_and_read_config(tmp_path: Path, state: str) -> None:
         fake.process("/opt/node", "start", "--home", str(fake.home))
     raw = fake.read()
     assert list(mismatches(raw, Raw)) == []
-    reading = Reading(t.cast("Raw", raw), {})
+    reading = ProfileBuilder(t.cast("Raw", raw), {})
     probed: t.Any = discovery.probe({**reading.request(), "rpc_address": "", "settings": False})
     assert list(mismatches(probed, ProbeResult)) == []
     for result in (None, {}, probed):

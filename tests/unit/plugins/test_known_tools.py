@@ -23,10 +23,12 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight imp
 
 ROOT = Path(__file__).parents[3]
 # Used only if the sequencer uses them already (container engines), or checked with their credentials (KMS clients).
-CHECKED_ELSEWHERE = {"docker", "podman", "aws", "gcloud"}
+# The operator's firewall is only asked for its state, and only if it is installed.
+# A load balancer, which is no member, asks its own package manager.
+CHECKED_ELSEWHERE = {"dpkg-query", "rpm", "docker", "podman", "aws", "gcloud", "ufw", "firewall-cmd"}
 SHELL_BUILTINS = {
     "case", "cd", "command", "done", "echo", "esac", "exit", "export", "false", "fi", "for", "printf", "read", "set",
-    "shift", "test", "then", "trap", "true", "umask", "exec", "while", "until", "do", "if",
+    "shift", "test", "then", "trap", "true", "umask", "exec", "while", "until", "do", "if", "elif", "in", "return",
 }  # fmt: skip
 
 # Functions that put a binary of their own before the argument list: the node, its execution client, a container engine.
@@ -44,7 +46,8 @@ _COMMAND = re.compile(
 
 def in_shell(script: str) -> set[str]:
     script = re.sub(r"""echo (?:"[^"]*"|'[^']*')""", "echo", script)
-    return set(_COMMAND.findall(script)) - SHELL_BUILTINS
+    functions = set(re.findall(r"(\w+)\(\) \{", script))
+    return set(_COMMAND.findall(script)) - SHELL_BUILTINS - functions
 
 
 def _text(node: ast.AST) -> str | None:

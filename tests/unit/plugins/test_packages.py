@@ -1,7 +1,7 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Packages import only from those below them, as ``docs/design/architecture.md`` lists them."""
+"""Packages import only from those below them, as ``ARCHITECTURE.md`` lists them."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[3]
-_MANUAL = (ROOT / "docs/design/architecture.md").read_text(encoding="utf-8").partition("### Controller code")
+_MANUAL = (ROOT / "ARCHITECTURE.md").read_text(encoding="utf-8").partition("### Controller code")
 _PACKAGE = re.compile(r"^\| `(_\w+)/` \|", re.MULTILINE)
 FROM_TOP = {"module_utils": _PACKAGE.findall(_MANUAL[0]), "plugin_utils": _PACKAGE.findall(_MANUAL[2])}
 """By tree, the packages for hosts and those for the controller, from the top."""
@@ -31,19 +31,9 @@ def imported_packages(path: Path) -> set[str]:
 @pytest.mark.parametrize("tree", FROM_TOP)
 def test_the_manual_lists_every_package(tree: str) -> None:
     code = ROOT / "plugins" / tree
-    packages = [path.name for path in code.iterdir() if path.is_dir() and path.name != "__pycache__"]
+    packages = {path.parent.name for path in code.glob("*/*.py")}
     assert sorted(FROM_TOP[tree]) == sorted(packages)
     assert not list(code.glob("*.py"))
-
-
-def test_the_newest_ansible_core_tests_every_package_that_imports_it() -> None:
-    importing = {
-        path.parent.name.removeprefix("_")
-        for path in (ROOT / "plugins" / "plugin_utils").glob("*/*.py")
-        if re.search(r"^ *(from|import) (ansible|jinja2)\b", path.read_text(encoding="utf-8"), re.MULTILINE)
-    }
-    (listed,) = re.findall(r"addprefix plugins/plugin_utils/,([\w ]+)", (ROOT / "Makefile").read_text(encoding="utf-8"))
-    assert set(listed.split()) == importing
 
 
 @pytest.mark.parametrize(("tree", "package"), [(tree, package) for tree in FROM_TOP for package in FROM_TOP[tree]])

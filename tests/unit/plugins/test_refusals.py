@@ -22,7 +22,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import secret_files as _secret_files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import peer_id
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account, lock
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._records import lock
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import fence_path
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import member_files as _member_files

@@ -14,10 +14,15 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import nftables_service, proxy_units
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import crash_loop, pause, unit_text
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import (
+    crash_loop,
+    pause,
+    start_check,
+    unit_text,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import drill, raft_accounts, raft_firewall
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import gone_peer_service
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import drain_service, gone_peer_service
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._store_copy import checkpoint, transfer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import NOBODY
 
@@ -32,6 +37,7 @@ HANDOVER = mock.Mock(
 )
 SCRIPTS = {
     "crash loop delay": lambda: crash_loop._DELAY_SCRIPT,
+    "start check": lambda: start_check._SCRIPT,
     "first leader delay": lambda: unit_text._DELAY_SCRIPT,
     "wait for the guard": lambda: unit_text._WAIT_FOR_GUARD_SCRIPT,
     "nftables reload": lambda: nftables_service._SCRIPT,
@@ -39,6 +45,8 @@ SCRIPTS = {
     "Raft firewall": lambda: raft_firewall._RESTORE_SCRIPT,
     "Raft accounts": lambda: raft_accounts._RESTORE_SCRIPT,
     "gone peers": lambda: gone_peer_service._SCRIPT,
+    "drain": lambda: drain_service._STOP_SCRIPT,
+    "lift a drain": lambda: drain_service._START_SCRIPT,
     "drill recovery": lambda: drill.recovery_script("chain"),
     "resume": lambda: pause._resume_command("chain", Client("reth", ""))[-1],
     "handover exit": lambda: launch.restore_script(HANDOVER),

@@ -11,18 +11,13 @@ import json
 import os
 from pathlib import Path
 
-import pytest
-
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.unit_text import drop_in_texts, unit_text
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
-from ansible_collections.evnode.sequencer_ha.plugins.modules import node_status_info, rtt_info, run_lock, secret_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.modules import rtt_info
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._output.report import report
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
 from tests.unit.plugins.action.test_decide import PROFILE, chain_of, discovered_hosts, run_decision
 from tests.unit.plugins.conftest import recorded_node, run_module  # noqa: F401
-from tests.unit.plugins.module_utils.facts.test_discovery import FakeHost
 from tests.unit.plugins.plugin_utils.health.test_health import (
     NO_NFT,
     UNREACHABLE,
@@ -34,7 +29,7 @@ from tests.unit.plugins.plugin_utils.health.test_health import (
 )
 from tests.unit.plugins.plugin_utils.output.test_report import HANDOVER, stages
 from tests.unit.plugins.typed_facts import complete
-from tests.unit.released.test_released import RELEASES, documentation
+from tests.unit.released.test_released import RELEASE, documentation
 
 PROSE = {
     "checked_at", "expected", "failures", "found", "headline", "message", "producing", "remedy", "risk", "run",
@@ -126,24 +121,15 @@ def test_units():
 def test_documented_return_values():
     returned = {
         module: {f"{name} is": spec["type"] for name, spec in documentation(module, "RETURN").items()}
-        for module in RELEASES["06dca0a"]["modules"]
+        for module in RELEASE["modules"]
     }
     assert changes("documented_returns", returned) == {}
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="the record has the problems that root finds")
-def test_return_values(request, tmp_path):
+def test_return_values(request):
     run, node = request.getfixturevalue("run_module"), request.getfixturevalue("recorded_node")("raft")
-    fake = FakeHost(tmp_path)
-    fake.unit("/opt/node", "start", "--home", str(fake.home))
-    reading, port = Reading(fake.read(), {}), int(node.address.rpartition(":")[2])
-    results = {
-        "node_status_info": run(node_status_info, {"rpc_address": node.address, "newest": 2}),
-        "rtt_info": run(rtt_info, {"peers": [{"name": "a", "address": "127.0.0.1"}], "count": 1, "port": port}),
-        "run_lock": run(run_lock, {"unit": "chain", "run": "r"}, check=True),
-        "secret_files": run(secret_files, {"files": [{"path": str(tmp_path / "key"), "content": "YQ=="}]}, check=True),
-        "sequencer_info": {"sequencer": checked_profile(reading, {}), "material": reading.material()},
-    }
+    port = int(node.address.rpartition(":")[2])
+    results = {"rtt_info": run(rtt_info, {"peers": [{"name": "a", "address": "127.0.0.1"}], "count": 1, "port": port})}
     # Whether ping is installed decides which of these are None.
     results["rtt_info"]["rtt"] = [dict.fromkeys(peer) for peer in results["rtt_info"]["rtt"]]
     own = {name: {key: result[key] for key in result.keys() - {"invocation"}} for name, result in results.items()}

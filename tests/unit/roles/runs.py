@@ -18,6 +18,8 @@ from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.typed_facts import complete
 
 LOCAL = {"ansible_connection": "local", "ansible_python_interpreter": sys.executable}
+# Loads the filters, tests and lookups in the main process, as a run's first play does. Else every worker loads them.
+_MEMBERS = "{{ 'evnode_members' | trim if lookup('evnode.sequencer_ha.run_value', 'actions') is truthy }}"
 
 
 def play(
@@ -40,7 +42,7 @@ def play(
     }
     inventory = {"all": {"children": {"evnode_members": {"children": groups}}}}
     (directory / "hosts").write_text(yaml.safe_dump(inventory))
-    plays: list[dict[str, Any]] = [{"hosts": "evnode_members", "gather_facts": False, "tasks": tasks}]
+    plays: list[dict[str, Any]] = [{"hosts": _MEMBERS, "gather_facts": False, "tasks": tasks}]
     if begin:
         plays.insert(0, {"ansible.builtin.import_playbook": str(CHECKOUT / "playbooks" / "parts" / "begin.yml")})
     (directory / "play.yml").write_text(yaml.safe_dump(plays, sort_keys=False))
@@ -67,10 +69,14 @@ def synced_members(*, leader: str, **settings: Any) -> tuple[dict[str, dict[str,
     cluster = {"members": [{"name": name} for name in names], "quorum": 2, "port": 5001}
     chain = complete(ChainFacts, {
         "state": "cluster", "sequencer": sequencer, "cluster": cluster, "joining": [], "endpoints": [], "run": "a-run",
+        "execution_units": {}, "client_copy_problem": "",
         "execution_rpc": {}, "peer_ids": dict.fromkeys(names, "12D3"),
     })  # fmt: skip
     in_sync = {"raft": True, "raft_index": 13, "height": 4}
-    readings = {name: {"status": {**in_sync, "leader": name == leader, "read_at": 9}, "hanging": ""} for name in names}
+    readings = {
+        name: {"status": {**in_sync, "leader": name == leader, "read_at": 9, "received_at": 9}, "hanging": ""}
+        for name in names
+    }
     return {name: {"discovery_chain": chain, **settings} for name in names}, {
         "node_status_info": readings,
         **{module: {"changed": True} for module in ("member", "member_binary", "member_files", "member_firewall")},

@@ -34,7 +34,7 @@ class ActionModule(ActionBase):
         with open(f"{{FOLDER}}/calls", "a") as calls:
             calls.write(json.dumps([module, host, self._task.args]) + "\\n")
         with open(f"{{FOLDER}}/answers") as answers:
-            told = json.load(answers)[module]
+            told = json.load(answers)[{action!r}]
         told = told.get(f"state={{self._task.args.get('state')}}", told)
         return told.get(host, told)
 """
@@ -66,7 +66,10 @@ def run_with_stubs(
     *arguments: str,
     code: int | tuple[int, ...] = 0,
 ) -> StubbedRun:
-    """Run tasks. ``answers`` has the result of each stubbed module, optionally by ``state=<state>`` and by host."""
+    """Run tasks. ``answers`` has the result of each stubbed module, optionally by ``state=<state>`` and by host.
+
+    The result of ``member`` also applies to the modules that share its action plugin.
+    """
     collection = directory / "collections" / "ansible_collections" / "evnode" / "sequencer_ha"
     if not collection.exists():
         (collection / "plugins" / "action").mkdir(parents=True)
@@ -78,11 +81,15 @@ def run_with_stubs(
     for module in answers:
         action = collection / "plugins" / "action" / f"{module}.py"
         action.unlink(missing_ok=True)
-        action.write_text(_ACTION.format(folder=str(directory)))
+        action.write_text(_ACTION.format(folder=str(directory), action=module))
     (directory / "answers").write_text(
         json.dumps({module: complete_answer(answer) for module, answer in answers.items()})
     )
     (directory / "calls").write_text("")
     shown = play(directory, tasks, hosts, *arguments, code=code, collections=directory / "collections")
-    calls = [Call(*json.loads(line)) for line in (directory / "calls").read_text().splitlines()]
-    return StubbedRun(shown, calls)
+    return StubbedRun(shown, read_calls(directory))
+
+
+def read_calls(directory: Path) -> list[Call]:
+    """Return the calls of the stubbed modules since the last ``run_with_stubs`` began."""
+    return [Call(*json.loads(line)) for line in (directory / "calls").read_text().splitlines()]

@@ -18,6 +18,6 @@ from .stub_modules import run_with_stubs
 def test_only_a_new_binary_is_tested(tmp_path: Path, has_run: bool, testers: list[str]) -> None:
     hosts, answers = synced_members(leader="node-1")
     answers["member_binary"] = {name: {"has_run": has_run and name == "node-3"} for name in hosts}
-    step = role("preflight", "binary", preflight_binary_host="node-2", preflight_binary_sha256="aa")
+    step = role("restart", "test_binary", restart_binary_host="node-2", restart_binary_sha256="aa")
     run = run_with_stubs(tmp_path, [step], hosts, answers)
     assert [call.host for call in run.of("member_binary", "binary_tested")] == testers, run.shown

@@ -11,6 +11,9 @@ from typing import Any
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
+from tests.unit.plugins.typed_facts import complete
+
 from .runs import role
 from .stub_modules import run_with_stubs
 
@@ -20,6 +23,7 @@ NAMES = ["node-1", "node-2", "node-3"]
 def members(seed: str, *profiles: dict[str, str]) -> dict[str, dict[str, Any]]:
     chain = {
         "state": "single", "seed": seed, "seed_from": "node-1", "joining": NAMES[1:], "execution_rpc": {},
+        "execution_units": {}, "client_copy_problem": "",
         "sequencer": {"node": {"height": 9, "hash": "h9"}},
         "cluster": {"members": [{"name": name, "address": f"127.0.0.{name[-1]}"} for name in NAMES]},
     }  # fmt: skip
@@ -57,3 +61,15 @@ def test_an_unlinked_block_has_to_match_the_sequencers(tmp_path: Path, digest: s
     run = run_with_stubs(tmp_path, [role("data_sync", "history")], hosts, answers, code=code)
     assert [(call.host, call.arguments["heights"]) for call in run.calls] == [("node-1", [7])]
     assert ("node-2 holds a different history: its block 7" in run.shown) is bool(code)
+
+
+def test_a_member_is_not_stopped_for_a_copy_if_it_would_not_start_again(tmp_path: Path) -> None:
+    running = complete(Profile, {"mode": "raft", "node": {"height": 9}})
+    hosts = members("copy", running, complete(Profile, {"mode": "absent"}))
+    hosts["node-1"]["discovery_self"]["sequencer"] = running
+    hosts["node-1"]["discovery_chain"].update(state="replace", run="run-1", joining=["node-3"], sequencer=running)
+    problem = {"subject": "node", "found": "the signing key is missing"}
+    answers = {"node_status_info": {"status": {"next_start": {"problems": [problem]}}}, "store_copy": {}}
+    run = run_with_stubs(tmp_path, [role("data_sync", "copy")], hosts, answers, code=2)
+    assert "node-1 could not restart, because the signing key is missing" in " ".join(run.shown.split())
+    assert {(call.host, call.arguments.get("state")) for call in run.calls} == {("node-1", None), ("node-2", None)}

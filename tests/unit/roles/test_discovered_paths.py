@@ -26,6 +26,8 @@ _ALLOWED = {
     "evnode_unit", "evnode_program", "evnode_execution_program", "restart_client_program.file",
     # Below a directory that only root can write.
     "restart_copy", "evnode_client_upload",
+    # Names of packages, from tables of the collection.
+    "packages_wanted",
     # A checksum.
     "restart_sha256", "evnode_program_sha256", "restart_client_program.sha256",
 }  # fmt: skip

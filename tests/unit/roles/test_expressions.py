@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.flags im
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.clients import ClientHost
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.config import OnDisk
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.host_facts import HostFacts, PortProbe
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.load_balancer import BalancerHost
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.mode import Mode
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.profile import Profile
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Halt, Maintenance, Status
@@ -42,14 +43,15 @@ MODULE_TYPES = {
     "adopt": {"unit_text": str},
     "client_path": {"host": ClientHost},
     "host_info": {"host": HostFacts},
+    "load_balancer_info": {"host": BalancerHost},
     "member_config": {"modes": list[Mode]},
     "node_status_info": {"status": Status, "earlier": Status},
     "restore": {"mode": Mode},
     "rtt_info": {"ports": list[PortProbe]},
     "sequencer_info": {"sequencer": Profile, "config": OnDisk, "halt": Halt, "maintenance": Maintenance},
 }
-# ev-node's name for a type of signer, and the mask of a password in a URL.
-ACCEPTED = {f"free text is compared with {text}" for text in ("file", f"{HIDDEN}@")}
+# ev-node's name for a type of signer, and the mask of a secret in a URL.
+ACCEPTED = {f"free text is compared with {text}" for text in ("file", HIDDEN)}
 JINJA = jinja2.Environment()
 
 
@@ -174,7 +176,8 @@ def test_every_caller_tells_the_role_rollback_its_cause() -> None:
         ("main.yml", "requested"),
         ("report.yml", None),
         ("after_cutover.yml", "failed_cutover"),
-        ("regroup.yml", "membership_change"),
+        ("membership_change.yml", "membership_change"),
+        ("dismiss.yml", None),
     }
 
 

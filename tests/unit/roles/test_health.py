@@ -59,7 +59,7 @@ def test_a_callback_that_hides_successful_tasks_shows_why_the_chain_is_degraded(
 
 def test_an_outage_recovery_says_first_that_the_chain_runs_and_skips_preflight(tmp_path: Path) -> None:
     chain = {"run": "R", "state": "committed", "lacks_quorum": True, "outage": True, "unread": {"node-3": "no route"}}
-    variables = {"discovery_chain": complete(ChainFacts, chain), "raft_bootstrap_recovery": {"start": ["node-2"]}}
+    variables = {"discovery_chain": complete(ChainFacts, chain), "recovery_plan": {"start": ["node-2"]}}
     discovered = {"sequencer": complete(Profile, {"mode": "raft"})}
     hosts = {
         name: {**variables, "discovery_self": UNREACHABLE if name == "node-3" else discovered} for name in cluster()

@@ -34,13 +34,7 @@ def test_example_inventory_shows_a_few_settings_and_needs_no_execution_client() 
     shown = yaml.safe_load("\n".join(ASSIGNMENT.findall(example.read_text(encoding="utf-8"))))
     assert 1 < len(shown) <= 10
     assert {name: type(value) for name, value in shown.items()} == {name: type(DEFAULTS[name]) for name in shown}
-    # Off by default, so that an upgrade of the collection reroutes no client and restarts no node.
-    assert {name for name, value in read(example).items() if value != DEFAULTS[name]} == {
-        "evnode_client_proxy",
-        "evnode_copy_port",
-        "evnode_proxy_local_filters",
-        "evnode_self_repair",
-    }
+    assert read(example) == {"evnode_service": DEFAULTS["evnode_service"]}
 
 
 def test_defaults_are_the_documented_ones() -> None:
@@ -91,12 +85,15 @@ def documented_options(module: Path) -> dict[str, Any]:
 BY_AN_ACTION = {
     "adopt.plan",
     "adopt.variables",
+    "backup.address",
     "backup.files",
     "backup.manifest",
     "backup.run",
     "binary_export.reader_uid",
     "client_path.member",
     "client_path.request",
+    "compose_projects.request",
+    "compose_projects.variables",
     "da_info.rpc_address",
     "da_info.service",
     "da_info.settings",
@@ -105,6 +102,7 @@ BY_AN_ACTION = {
     "halt.name",
     "halt.profile",
     "member_binary.application_flags",
+    "member_chain_file.chain_content",
     "member_files.files",
     "secret_files.store",
     "secret_files.unit",
@@ -116,13 +114,11 @@ BY_AN_ACTION = {
     "restore.source",
     "run_lock.controller",
     "sequencer_info.probe",
-    "node_status_info.ask_raft",
     "node_status_info.block_source",
-    "node_status_info.heights",
-    "member.files",
-    "member.run_key",
-    "member.self_repair",
-    "member.environment",
+    "member_services.files",
+    "member_services.intake_ports",
+    "member_services.run_key",
+    "member_services.self_repair",
     "member_client.node",
     "member_client.source",
 }
@@ -152,6 +148,7 @@ def sentences(path: Path) -> list[str]:
 def test_remedies_mention_only_existing_settings() -> None:
     known = {*SETTINGS, "evnode_members", "evnode_sequencer", "evnode_joiners", "evnode_ha", "evnode_ha_port_reachable"}
     known |= {"evnode_raft", "evnode_proxy"}  # nftables tables
+    known |= {"evnode_load_balancers"}  # an optional group
     named = {
         (path.name, word)
         for directory in ("plugin_utils", "module_utils")

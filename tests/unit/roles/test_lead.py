@@ -29,3 +29,11 @@ def test_a_successor_that_does_not_lead_gets_its_cause(tmp_path: Path, leads: bo
     answers["node_status_info"]["node-3"]["status"]["leader"] = leads
     run = run_with_stubs(tmp_path, [role("lead")], hosts, answers, code=2)
     assert cause in run.shown, run.shown
+
+
+def test_only_the_successors_da_node_is_queried(tmp_path: Path) -> None:
+    """A leader whose own DA node hangs has to be able to hand over."""
+    hosts, answers = synced_members(leader="node-2", evnode_leader="node-3")
+    hosts["node-1"]["discovery_chain"]["endpoints"] = {name: [{"name": "DA"}] for name in hosts}
+    run = run_with_stubs(tmp_path, [role("lead")], hosts, answers, "--check")
+    assert [call.host for call in run.calls if call.arguments.get("endpoints")] == ["node-3"]

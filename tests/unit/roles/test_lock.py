@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -26,7 +27,7 @@ def load_plays(name: str) -> list[dict[str, Any]]:
 
 def releases_on_failure(task: dict[str, Any]) -> bool:
     included = task.get("ansible.builtin.import_tasks") or task.get("ansible.builtin.include_tasks") or {}
-    cleanup = str(task.get("always"))
+    cleanup = str(task.get("always") or task.get("rescue"))
     return included.get("file") == "../tasks/stage.yml" or "failed.yml" in cleanup or "release.yml" in cleanup
 
 
@@ -64,7 +65,7 @@ def test_only_failed_hosts_release_the_lock_early(tmp_path: Path, failure: dict[
 def test_a_refused_stage_releases_the_lock_on_every_member(tmp_path: Path) -> None:
     hosts, answers = synced_members(leader="node-1")
     stage = {"include_tasks": str(PARTS.parent / "tasks" / "stage.yml")}
-    refused = {**stage, "vars": {"stage_role": "provision", "stage_tasks": "remove"}}  # not possible on a cluster
+    refused = {**stage, "vars": {"stage_role": "remove"}}  # not possible on a cluster
     run = run_with_stubs(tmp_path, [refused], hosts, {**answers, "run_lock": {}}, code=2)
     assert sorted(call.host for call in run.of("run_lock", "absent")) == sorted(hosts)
 
@@ -104,7 +105,7 @@ def test_every_action_that_acquires_the_lock_releases_it_on_success() -> None:
     locking = [name for name, text in parts.items() if "stage_role: lock" in text and name != "lock"]
     assert "action" in locking
     assert [name for name in locking if "tasks_from: release.yml" not in parts[name]] == []
-    assert parts["repair"].endswith("import_playbook: end.yml\n")
+    assert re.findall(r"import_playbook: (\S+)", parts["repair"])[-2:] == ["end.yml", "load_balancers.yml"]
 
 
 def test_a_resume_may_abort_the_backup_of_a_halted_chain(tmp_path: Path) -> None:
@@ -114,5 +115,5 @@ def test_a_resume_may_abort_the_backup_of_a_halted_chain(tmp_path: Path) -> None
     answers.update(halt={"failed": True, "msg": "enough"})
     backup = run_with_stubs(tmp_path, [role("backup", "halted")], hosts, answers, code=2)
     assert len(backup.of("run_lock", "interruptible")) == 3
-    resume = run_with_stubs(tmp_path, [role("maintenance", "resume_chain")], hosts, answers, code=2)
+    resume = run_with_stubs(tmp_path, [role("halt", "resume")], hosts, answers, code=2)
     assert [call.arguments["urgent"] for call in resume.calls if call.module == "run_lock"] == [True] * 3

@@ -76,7 +76,7 @@ def test_binary_is_copied_and_no_temporary_file_is_left(
 
 def test_remove_is_refused_on_a_cluster(tmp_path: Path) -> None:
     chain = {"discovery_chain": {"state": "cluster"}}
-    shown = play(tmp_path, [role("provision", "remove")], {"node-1": chain, "node-2": chain}, code=2)
+    shown = play(tmp_path, [role("remove")], {"node-1": chain, "node-2": chain}, code=2)
     assert re.search("their keys. Run ansible-playbook .* --tags rollback first", " ".join(shown.split()))
 
 

@@ -12,13 +12,15 @@ from typing import Any
 
 import pytest
 
+from tests.unit.plugins.plugin_utils.operations.test_chain_file import FORK, OLD, client, sha256
+
 from .runs import role, synced_members
 from .stub_modules import StubbedRun, run_with_stubs
 
 
 def rollout(**settings: Any) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Return hosts and module results for a whole rolling restart with the leader node-2."""
-    hosts, answers = synced_members(leader="node-2", discovery_run_key="a-key", **settings)
+    """Return hosts and module results for a whole rolling restart with the leader node-2, and without a proxy."""
+    hosts, answers = synced_members(leader="node-2", discovery_run_key="a-key", evnode_client_proxy=False, **settings)
     material = {"base": "", "arguments": base64.b64encode(b'["start"]').decode()}
     hosts["node-1"]["discovery_self"] = {"material": material}
     answers.update(rtt_info={"rtt": []}, da_info={}, member_config={"long_timeouts": False})
@@ -135,9 +137,11 @@ def upgrade_clients(tmp_path, **settings):
     for host in hosts.values():
         host["discovery_chain"]["sequencer"]["execution"] = {"eth_url": "http://127.0.0.1:8545"}
         host["discovery_chain"]["execution_rpc"] = dict.fromkeys(hosts, "http://127.0.0.1:8545")
+        host["discovery_chain"]["installed"] = {"evnode_execution_peering": False}
     binaries = {"is_due": True, "is_kept": False, "last_good": {"path": "/old", "sha256": "ab"}}
     answers["member"] = {"restart_reason": "a new binary is staged for its execution client"}
     answers["member_binary"] = {"client_binaries": binaries}
+    answers["member_chain_file"] = {"rules": None}
     return hosts, answers, ("-e", f"evnode_client_upload={tmp_path}/upload")
 
 
@@ -179,6 +183,45 @@ def test_a_client_that_fails_on_the_second_member_leaves_a_command_for_the_first
     assert marks(run) == [("begun", ["client"]), ("reverted", ["settings"])]
 
 
+@pytest.mark.parametrize("fails", [False, True])
+def test_a_chain_file_reaches_all_members_or_none(tmp_path, fails):
+    (tmp_path / "genesis.json").write_bytes(FORK)
+    setting = {"evnode_execution_chain_file": str(tmp_path / "genesis.json"), "evnode_execution_program": ""}
+    hosts, answers, upload = upgrade_clients(tmp_path, **setting)
+    answers["member_chain_file"] = {
+        "rules": {**client(OLD), "is_voting": True, "is_leader": False, "has_leftovers": False}
+    }
+    answers["member"]["state=joined"] = {
+        **answers["member"],
+        "node-1": {**answers["member"], "failed": fails, "msg": "no"},
+    }
+    run = run_with_stubs(tmp_path, [role("restart")], hosts, answers, *upload, code=2 if fails else 0)
+    restarts = [(call.host, call.arguments["chain_sha256"]) for call in run.of("member", "joined")]
+    last = ("node-3", sha256(OLD)) if fails else ("node-2", sha256(FORK))
+    assert restarts == [("node-3", sha256(FORK)), ("node-1", sha256(FORK)), last]
+    assert 0 < float(run.of("member", "joined")[0].arguments["chain_revert_s"]) <= 600
+    assert len(run.of("member_chain_file", "staged")) == len(run.of("member_chain_file", "cleaned_up")) == 3
+    assert marks(run) == [("begun", ["settings"]), ("reverted" if fails else "finished", ["settings"])]
+
+
+@pytest.mark.parametrize("fails", [False, True])
+def test_a_stopped_member_gets_the_clusters_rules_or_a_warning(tmp_path, fails):
+    hosts, answers, _upload = upgrade_clients(tmp_path)
+    hosts["node-3"]["discovery_chain"]["starting"] = ["node-3"]
+    roles = {"is_voting": True, "is_leader": False, "has_leftovers": False}
+    lacking = {"rules": {**client(OLD), **roles, "is_voting": False}}
+    answers["member_chain_file"] = {
+        "state=compared": {"rules": {**client(FORK), **roles}, "node-3": lacking},
+        "state=installed": {"failed": fails, "msg": "the disk is full"},
+    }
+    run = run_with_stubs(tmp_path, [role("restart", "missing_rules")], hosts, answers)
+    steps = [(call.arguments["state"], call.host) for call in run.calls[3:]]
+    assert steps[0] in [("exported", "node-1"), ("exported", "node-2")]
+    assert steps[1:] == [("staged", "node-3"), ("installed", "node-3")]
+    assert ("WARNING: node-3 may lack" in run.shown) is fails
+    assert ("chain rules. the disk is full" in run.shown) is fails
+
+
 @pytest.mark.parametrize(
     ("settings", "error"),
     [
@@ -200,9 +243,9 @@ def test_a_local_binary_must_have_the_stated_checksum(tmp_path: Path) -> None:
 
 
 def test_a_resume_asks_for_a_restart_only_if_polling_has_to_change(tmp_path: Path) -> None:
-    hosts, answers = synced_members(leader="node-2", maintenance_plan={"new_binary": "ab"})
+    hosts, answers = synced_members(leader="node-2", halt_plan={"new_binary": "ab"})
     for name, host in hosts.items():
         host["discovery_self"] = {"sequencer": {"can_poll_da": name == "node-1"}}
     answers["member_binary"] = {"binaries": {"can_poll": False}}
-    run = run_with_stubs(tmp_path, [role("maintenance", "polling")], hosts, answers)
+    run = run_with_stubs(tmp_path, [role("halt", "polling")], hosts, answers)
     assert " ".join(run.shown.split()).count("the new one cannot poll the DA node") == 1

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -30,7 +31,7 @@ def test_the_rollback_continues_if_every_check_of_the_settings_fails(tmp_path: P
 def test_an_unfinalized_cluster_rolls_back_if_its_configuration_cannot_be_written(
     tmp_path: Path, trust: str, is_complete: bool
 ) -> None:
-    check = {"behind": [], "floor": 4, "is_sequencer_complete": is_complete, "is_planned": False}
+    check = {"behind": [], "floor": 4, "is_sequencer_complete": is_complete, "is_planned": False, "repairs_da": False}
     hosts, _answers = synced_members(leader="node-1", rollback_check=check, evnode_rollback_trust=trust)
     modes = {"node-1": "raft", "node-2": "raft", "node-3": "absent"}
     for name, variables in hosts.items():
@@ -64,3 +65,38 @@ def test_a_rollback_waits_for_the_stores_unless_the_cutover_has_failed(
         timeout
     }
     assert run.shown.count("WARNING: It lacks block 21.") == 1
+
+
+FAILURE = {"failed": True, "msg": "injected failure"}
+UNREACHABLE = {"unreachable": True, "msg": "injected failure"}
+
+
+@pytest.mark.parametrize(
+    ("fault", "is_requested", "restarts"),
+    [
+        ({"member": {"state=joined": FAILURE}}, False, 1),
+        ({"member": {"state=joined": FAILURE}}, True, 1),
+        ({"member": {"state=joined": UNREACHABLE}}, False, 1),
+        ({"member": {"state=da_caught_up": FAILURE}}, False, 1),
+        ({"member_config": FAILURE}, False, 0),
+        ({"node_status_info": {"node-3": UNREACHABLE}}, False, 0),
+    ],
+    ids=["restart", "restart on request", "lost target", "still frozen", "configuration", "lost member"],
+)
+def test_a_failed_da_repair_stops_the_rollback_only_on_request(
+    tmp_path: Path, fault: dict[str, dict[str, Any]], is_requested: bool, restarts: int
+) -> None:
+    hosts, answers = synced_members(leader="node-2", evnode_repair_da=is_requested)
+    for reading in answers["node_status_info"].values():
+        reading["status"]["da"] = {"include_lag_s": 40, "included_da_height": 77, "first_da_height": 3}
+    answers |= {"member_config": {}, "da_info": {}}
+    answers |= {module: answers[module] | answer for module, answer in fault.items()}
+    tasks = [{"block": [role("rollback", "repair_da"), {"debug": {"msg": "handover"}}], "ignore_unreachable": True}]
+    run = run_with_stubs(tmp_path, tasks, hosts, answers, code=2 if is_requested else 0)
+    assert run.shown.count("msg: handover") == (0 if is_requested else 3)
+    assert ("The rollback was not started" if is_requested else "The rollback continues without") in " ".join(
+        run.shown.split()
+    )
+    assert len(run.of("member", "joined")) == restarts
+    start_heights = [int(call.arguments["da_start_height"]) for call in run.calls if call.module == "member_config"]
+    assert start_heights in ([57, 0], [])

@@ -33,8 +33,8 @@ def test_the_jwt_secret_is_rotated_only_if_every_clients_unit_is_found(tmp_path:
     chain = hosts["node-1"]["discovery_chain"]
     chain["sequencer"]["jwt_file"] = "/etc/jwt.hex"
     chain["execution_rpc"] = dict.fromkeys(hosts, "http://127.0.0.1:8545")
-    found = {name: {"client_unit": unit if name == "node-3" else "reth", "reason": "it is stopped"} for name in hosts}
-    answers.update(decide={}, member=found, secret_rotation={"changes": []})
+    chain["execution_units"] = {name: "reth" for name in hosts if unit or name != "node-3"}
+    answers.update(decide={}, secret_rotation={"changes": []})
     run = run_with_stubs(tmp_path, [role("rotate")], hosts, answers, code=0 if unit else 2)
     units = [call.arguments["client"]["unit"] for call in run.calls if "client" in call.arguments]
     assert units == (["reth"] * 3 if unit else [])

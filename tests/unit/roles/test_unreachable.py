@@ -36,14 +36,26 @@ def lock_answers(second):
 @pytest.mark.parametrize("leader", ["node-1", "node-4"])
 def test_a_membership_change_continues_without_the_removed_host(tmp_path, leader):
     hosts, answers = synced_members(leader=leader, node_config_checked={})
-    hosts["node-1"]["discovery_chain"].update(state="regroup", taken_out={"node-4": "127.0.0.4:5001"}, old=None)
-    tasks = yaml.safe_load((CHECKOUT / "roles" / "rollback" / "tasks" / "regroup.yml").read_text(encoding="utf-8"))
+    removed = {"node-4": "127.0.0.4:5001"}
+    removals = {"cluster": {"members": []}, "members": removed}
+    hosts["node-1"]["discovery_chain"].update(state="regroup", taken_out=removed, removals=removals, old=None)
+    directory = CHECKOUT / "roles" / "rollback" / "tasks"
+    text = (directory / "membership_change.yml").read_text(encoding="utf-8")
+    text = text.replace("file: add_", f"file: {directory}/add_")
     # The rollback between these tasks has tests of its own.
-    own = [task for task in tasks if not any("include_" in key for key in task)]
+    own = [task for task in yaml.safe_load(text) if not any("include_" in key for key in task)]
+    own.append(role("rollback", "dismiss"))
     for name, variables in hosts.items():
         variables.update(rollback_status=answers["node_status_info"][name], rollback_cluster={"members": []})
         variables.update(evnode_sequencer_host="node-1", evnode_intake_ports=[], evnode_block_timeout=1)
-    run = run_with_stubs(tmp_path, own, hosts, {"member": UNREACHABLE})
+        variables["evnode_is_sequencer"] = name == "node-1"
+    run = run_with_stubs(
+        tmp_path, own, hosts, {"member": {"state=removals_recorded": {}, **dict.fromkeys(hosts, UNREACHABLE)}}
+    )
+    assert [call.arguments.get("taken_out") for call in run.of("member_removal", "removals_recorded")] == [
+        removed,
+        None,
+    ]
     assert len(run.of("member", "leadership_transferred")) == (leader == "node-4")
     assert "node-4 was removed from the cluster, but could not be reached" in run.shown
 
@@ -61,7 +73,7 @@ def test_only_another_run_prevents_a_halt(tmp_path, answer, stopped):
     hosts, answers = synced_members(leader="node-1", discovery_self={"sequencer": complete(Profile, {"mode": "raft"})})
     decided = {"members": list(hosts), "stopped": [], "lines": ["halted"], "state": "healthy"}
     answers |= {"run_lock": lock_answers(answer), "halt": {}, "decide": decided}
-    run = run_with_stubs(tmp_path, [stage("maintenance", "halt")], hosts, answers, code=0 if stopped else 2)
+    run = run_with_stubs(tmp_path, [stage("halt", "main")], hosts, answers, code=0 if stopped else 2)
     assert sorted(call.host for call in run.of("halt", "stopped")) == stopped
     assert stopped or answer["msg"] in run.shown
 

@@ -30,8 +30,8 @@ def test_every_registered_result_is_read() -> None:
     read_in_tasks = set(re.findall(r"(?<!register: )(?<!about: )\b\w+", TASKS))
     only_for_lint = {
         "lock_released",
-        "maintenance_drained",
-        "maintenance_recorded",
+        "halt_drained",
+        "halt_recorded",
         "rollback_transferred",
         "rollback_withdrawn",
     }  # ignore_errors needs a register
@@ -40,7 +40,7 @@ def test_every_registered_result_is_read() -> None:
 
 
 def test_variables_that_python_reads_by_name_are_set_but_not_registered() -> None:
-    names = set(re.findall(r'\.variable\(\s*"(?!ansible_)(\w+)"', PYTHON))
+    names = set(re.findall(r'\.variable\(\s*"(?!ansible_|awx_)(\w+)"', PYTHON))
     assert names
     assert [name for name in names if name in REGISTERED or not re.search(rf"\b{name}: ", TASKS)] == []
 

@@ -25,6 +25,14 @@ type Address struct {
 
 func (a Address) endpoint() string { return net.JoinHostPort(a.Host, a.Port) }
 
+// network keeps a wildcard listener to its own IP version, as libp2p does. With "tcp", Go would serve both.
+func (a Address) network() string {
+	if strings.Contains(a.Host, ":") {
+		return "tcp6"
+	}
+	return "tcp4"
+}
+
 func (a Address) String() string {
 	kind := "ip4"
 	if strings.Contains(a.Host, ":") {
@@ -45,7 +53,7 @@ func parseAddress(text string) (Address, error) {
 // it, is logged and skipped.
 func parsePeers(list string, log zerolog.Logger) []Address {
 	var peers []Address
-	for _, entry := range strings.Split(list, ",") {
+	for entry := range strings.SplitSeq(list, ",") {
 		if entry == "" {
 			continue
 		}

@@ -55,7 +55,7 @@ func Start(listen, peers, chain, id string, log zerolog.Logger) (*Host, error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := net.Listen("tcp", address.endpoint())
+	listener, err := net.Listen(address.network(), address.endpoint())
 	if err != nil {
 		return nil, fmt.Errorf("failed to listen on any addresses: [%w]", err)
 	}

@@ -98,9 +98,7 @@ func (e *Elector) start(ctx context.Context, name string) {
 	inner, cancel := context.WithCancel(ctx)
 	e.stopRole = cancel
 	role := e.role
-	e.running.Add(1)
-	go func() {
-		defer e.running.Done()
+	e.running.Go(func() {
 		if err := role.Run(inner); err != nil && !errors.Is(err, context.Canceled) {
 			_ = e.node.transfer()
 			select {
@@ -108,7 +106,7 @@ func (e *Elector) start(ctx context.Context, name string) {
 			default:
 			}
 		}
-	}()
+	})
 }
 
 func (e *Elector) follow(ctx context.Context) error {

@@ -35,7 +35,7 @@ else
     peer=$(post http://single-sequencer:7331/evnode.v1.P2PService/GetNetInfo {} |
         jq --exit-status --raw-output 'first(.netInfo.listenAddresses[] | select(contains("127.0.0.1") | not))')
     [ -n "$peer" ]
-    set -- "$@" --evnode.p2p.peers "$peer"
+    set -- "$@" --evnode.p2p.peers "$peer" --evnode.da.auth_token "$DA_AUTH_TOKEN"
 fi
 genesis=$(call "$EVM_ETH_URL" eth_getBlockByNumber '"0x0",false' | jq --exit-status --raw-output .result.hash)
 [ -n "$genesis" ]

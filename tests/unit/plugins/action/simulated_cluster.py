@@ -125,7 +125,7 @@ class Host:
             "setting_types": TYPES,
         }
 
-    def material(self) -> dict[str, t.Any]:
+    def secret_config(self) -> dict[str, t.Any]:
         if self.mode == "unmanaged":
             files = Snapshot(self.own_yaml, self.unit_arguments or [], {})
         else:
@@ -168,7 +168,7 @@ class Cluster:
         self.registered = {
             name: {"discovery_self": {"config": host.read_config()}} for name, host in self.hosts.items()
         }
-        self.registered[self.sequencer]["discovery_self"]["material"] = self.hosts[self.sequencer].material()
+        self.registered[self.sequencer]["discovery_self"]["material"] = self.hosts[self.sequencer].secret_config()
         profile = {**PROFILE, "provisioned": self.hosts[self.sequencer].provisioned, "can_poll_da": self.can_poll_da}
         self.shared = {"discovery_chain": {"state": state, "sequencer": profile}, "ansible_run_tags": self.tags}
 

@@ -38,7 +38,12 @@ FILES = {
 }
 
 
-def finish(*, secrets: bool) -> tuple[dict[str, t.Any], dict[str, str], dict[str, t.Any]]:
+NO_SOFTWARE = {"machine": "x86_64", "files": [], "client": None, "mounted": {}, "timestamp": 1000, "left_out": []}
+
+
+def finish(
+    *, secrets: object, profile: t.Any = PROFILE, files: t.Any = FILES, saved: t.Any = None
+) -> tuple[dict[str, t.Any], dict[str, str], dict[str, t.Any]]:
     """Return the manifest and the files that the host gets, and the task's result."""
     sent: dict[str, t.Any] = {}
 
@@ -46,35 +51,49 @@ def finish(*, secrets: bool) -> tuple[dict[str, t.Any], dict[str, str], dict[str
         if name.endswith(".sequencer_info"):
             return {"raw": {"unit_settings": {"environment": ["PASSWORD=SECRET-variable"]}}}
         if arguments["state"] == "read":
-            contents = {path: base64.b64encode(FILES[path].encode()).decode() for path in arguments["paths"]}
+            contents = {path: base64.b64encode(files[path].encode()).decode() for path in arguments["paths"]}
             return {"files": [{"path": path, "present": True, "content": text} for path, text in contents.items()]}
+        if arguments["state"] == "software":
+            return saved or {"software": NO_SOFTWARE, "jwt": "", "mounted": {}}
         sent.update(arguments)
         return {"changed": True, "path": "/var/backups/one", "height": 8, "sha256": "abc", "invocation": arguments}
 
+    host = {"discovery_self": {"sequencer": profile}, "evnode_backup_secrets": secrets, "evnode_address": "127.0.0.13"}
     variables = {
         "inventory_hostname": "m1",
         "groups": {"evnode_members": ["m1"], "evnode_sequencer": ["m1"]},
-        "hostvars": {"m1": {"discovery_self": {"sequencer": PROFILE}, "evnode_backup_secrets": secrets}},
+        "hostvars": {"m1": host},
         "discovery_chain": {"run": "1"},
     }
     result = make(backup.ActionModule, {"state": "finished"}, execute).run(task_vars=variables)
     return sent["manifest"], {name: base64.b64decode(text).decode() for name, text in sent["files"].items()}, result
 
 
-def test_secrets_are_left_out_and_the_backup_says_so() -> None:
-    manifest, files, result = finish(secrets=False)
+@pytest.mark.parametrize("choice", [False, "no", ""])
+def test_secrets_are_left_out_and_the_backup_lists_them(choice: object) -> None:
+    manifest, files, result = finish(secrets=choice)
     assert "SECRET" not in json.dumps([manifest, files, result])
     assert set(files) == {"config/genesis.json", "config/evnode.yaml"}
     assert manifest["required_secrets"] == ["passphrase", "signer.json", "variables.env"]
     assert (manifest["cluster"], manifest["command_line"]) == (2, ["/bin/node", "start", "--api-token=<hidden>"])
-    assert "evnode_restore_sha256=abc" in result["summary"]
-    assert "does NOT contain the signing key" in result["summary"]
+    assert "evnode_restore_sha256=abc" in result["summary"][1]
+    assert result["summary"][2:] == [
+        "It contains the chain data and the configuration.",
+        "It does NOT contain the signing key or other secrets.",
+        "Keep these elsewhere, because a restore needs them:",
+        "  signer.json: the signing key, /srv/n/config/signer.json",
+        "  passphrase: its passphrase, /etc/pass",
+        "  variables.env: the variables of chain.service: PASSWORD",
+        "  the value of application flags in evnode_application_flags",
+        "  the value of da.address in evnode_config_overrides",
+        "  the value of da.auth_token in evnode_config_overrides",
+    ]
 
 
 def test_requested_secrets_are_in_their_own_directory_only() -> None:
     manifest, files, result = finish(secrets=True)
     others = {name: text for name, text in files.items() if not name.startswith("secrets/")}
-    assert "SECRET" not in json.dumps([manifest, others, result]) and "files" not in str(result)
+    assert "SECRET" not in json.dumps([manifest, others, result]) and "files" not in result
     for secret in ("key", "passphrase", "flag", "token", "url", "variable"):
         assert f"SECRET-{secret}" in json.dumps(files)
 

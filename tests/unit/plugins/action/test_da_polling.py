@@ -191,21 +191,6 @@ def test_a_member_that_joins_later_does_not_poll_behind_a_limit() -> None:
     assert polling(cluster) == [] and POLLING not in cluster.hosts["m3"].snapshot("raft").yaml
 
 
-def test_a_change_of_polling_is_flagged_for_the_task_that_updates_the_unit() -> None:
-    cluster = Cluster().migrate()
-
-    def flags() -> set[bool]:
-        cluster.plan()
-        return {state["changes_da_polling"] for state in cluster.shared["node_config_checked"]["states"].values()}
-
-    cluster.set(evnode_config_overrides={"log.level": "warn"})
-    assert flags() == {False}
-    cluster.can_poll_da, cluster.tags = True, ["restart"]
-    assert flags() == {True}
-    cluster.apply(restarts_leader=True)
-    assert flags() == {False}
-
-
 def test_the_label_of_the_change_is_the_term_of_the_manual() -> None:
     """The upgrade guide tells the operator to look for it in the output."""
     assert DA_POLLING in (CHECKOUT / "docs/operate/upgrade-collection.md").read_text()

@@ -579,7 +579,7 @@ def test_only_ports_opened_for_the_probe_must_be_reachable(preflight_hosts: t.An
                 "evnode_raft_port": "5010",
             },
             "evnode_config_overrides (da.auth_token, node.block_time), evnode_extra_peers (2), "
-            "evnode_program https://<hidden>@host/evnode, evnode_raft_port 5010",
+            "evnode_program https://<hidden>@host/<hidden>, evnode_raft_port 5010",
         ),
     ],
     ids=["a settings file that Ansible does not read", "some"],
@@ -595,6 +595,7 @@ OTHER = {
     "float": lambda default: default + 1,
     "int": lambda default: default + 100,
     "list": lambda _default: ["80"],
+    "raw": lambda _default: "encrypted",
     "str": lambda _default: "other",
 }
 
@@ -608,7 +609,7 @@ def test_fingerprint_covers_every_setting_that_changes_a_run(setting: str) -> No
     changed = {name: {**variables, setting: other} for name, variables in hosts.items()}
     changed_value = run_decision("plan_run", changed, **chain_of(changed))["fingerprint"]
     own_facts = setting in ("evnode_address", "evnode_node_id")  # the members' names and addresses are in it too
-    own_facts |= setting == "evnode_client_proxy"  # only if it is on, so that older approvals stay valid
+    own_facts |= setting in ("evnode_client_proxy", "evnode_proxy_ports", "evnode_rpc_port")  # only with the proxy
     assert (changed_value != first) is (bool(RULES[setting].planned) or own_facts)
     if changed_value != first:
         refused = {name: {**variables, "evnode_approved_plan": first} for name, variables in changed.items()}
@@ -640,7 +641,7 @@ def test_every_setting_has_rules() -> None:
 
 @pytest.mark.parametrize("about", ["plan_run", "check_start"])
 def test_there_is_no_plan_for_a_unit_without_a_node(about: str) -> None:
-    problem = {"id": "unit_missing", "found": "systemd knows no unit evnode.service", "remedy": ""}
+    problem = {"id": "unit-missing", "found": "systemd knows no unit evnode.service", "remedy": ""}
     hosts = discovered_hosts(node_1={**PROFILE, "mode": "absent", "problems": [problem]}, node_2={}, node_3={})
     assert "unit: systemd knows no unit evnode.service" in run_decision(about, hosts, **chain_of(hosts))["msg"]
 
@@ -710,7 +711,7 @@ def test_summary_for_later_jobs_includes_the_downtime() -> None:
 
 def test_summary_for_later_jobs_escapes_control_characters() -> None:
     receipt = {"outcome": "aborted", "reason": "no way\x1b[2K\udce9"}
-    hosts = {"node-1": {"raft_bootstrap_handover": {"receipt": receipt}}}
+    hosts = {"node-1": {"handover_result": {"receipt": receipt}}}
     reported = run_decision("cutover_outcome", hosts, discovery_chain={"cluster": {"quorum": 2}})["ansible_stats"][
         "data"
     ]
@@ -720,7 +721,7 @@ def test_summary_for_later_jobs_escapes_control_characters() -> None:
 def test_membership_change_reports_both_downtimes() -> None:
     times = {"405": 0, "406": 25e8}
     receipt = {"outcome": "committed", "healthy": True, "n": 405, "hash": "aa", "block_time_ns": times}
-    hosts = {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name in NAMES}
+    hosts = {name: {"handover_result": {"receipt": receipt}} for name in NAMES}
     rollback = {"pause_s": 17.7, "short": "Downtime: 17.7 s after block 389."}
     decision = run_decision(
         "cutover_outcome", hosts, discovery_chain={"cluster": {"quorum": 2}}, rollback_outcome=rollback
@@ -751,3 +752,13 @@ def test_host_info_records_the_controllers_time() -> None:
     assert clock["controller_before"] <= clock["controller_after"]
     instance._execute_module = mock.Mock(return_value={"failed": True, "msg": "no"})
     assert instance.run(task_vars={})["msg"] == "no"
+
+
+@pytest.mark.parametrize(("address", "expected"), [("10.0.0.4", {"node-4": "10.0.0.4:5001"}), ("10.0.0.3", {})])
+def test_an_interrupted_removal_is_finished_unless_the_host_is_listed_again(address: str, expected: t.Any) -> None:
+    hosts = discovered_hosts(node_1={**PROFILE, "cluster": 1}, node_2={}, node_3={})
+    assert run_decision("describe_chain", hosts)["removals"] is None
+    hosts["node-1"]["discovery_self"]["removals"] = {"cluster": {"number": 1}, "members": {"node-4": f"{address}:5001"}}
+    assert run_decision("describe_chain", hosts)["removals"]["members"] == expected
+    hosts["node-1"]["discovery_self"]["sequencer"]["cluster"] = 2
+    assert run_decision("describe_chain", hosts)["removals"] is None, "that change was abandoned"

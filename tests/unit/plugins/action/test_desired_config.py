@@ -424,15 +424,13 @@ def test_a_released_cluster_gets_its_original_from_the_first_sequencer(commit: s
     cluster.sequencer, before = sequencer, operator_values(cluster)
     planned = cluster.plan()
     assert planned.startswith("The configuration of m1, m2, m3 matches the inventory.")
-    assert "An earlier version of the collection configured m1, m2, m3" in planned and "restart" in planned
-    assert "/srv/n/data is a symlink on every member, so a backup of it contains no blocks" in planned
+    assert "no record of the last configuration of m1, m2, m3" in planned and "restart" in planned
     shown = cluster.apply(restarts_leader=True)
     (record,) = {host.files[RECORD] for host in cluster.hosts.values()}
     assert Original.from_json(record.decode())[2:4] == (YAML, ARGUMENTS)
     assert operator_values(cluster) == before
-    # Older commits also get the Raft settings and the block store path of this version.
-    assert ("Restarted" in shown) == (commit != "0b49b61")
-    assert "earlier version" not in cluster.plan()
+    assert "Restarted" in shown and "db_path" in shown
+    assert "no record" not in cluster.plan()
 
 
 @pytest.mark.parametrize("commit", RELEASED)
@@ -571,7 +569,7 @@ def test_members_get_the_token_that_was_read_under_the_run_lock() -> None:
     cluster.read("single")
     sequencer = cluster.hosts["m1"]
     sequencer.own_yaml = sequencer.own_yaml.replace(b"token-old", b"token-new")
-    cluster.registered["m1"]["provision_material"] = {"material": sequencer.material()}
+    cluster.registered["m1"]["provision_material"] = {"material": sequencer.secret_config()}
     cluster.stage()
     assert cluster.hosts["m2"].snapshot("raft").values()["da.auth_token"] == "token-new"
 

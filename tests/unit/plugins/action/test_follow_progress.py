@@ -99,6 +99,14 @@ def follow(**more: t.Any) -> SyncProgress:
     return SyncProgress("node-3", **{"target": 5000, "now": 0.0, **more})
 
 
+@pytest.mark.parametrize(("height", "time_left"), [(140, "2430 s left"), (120, "time left unknown")])
+def test_the_time_left_allows_for_the_growth_of_the_chain(height, time_left):
+    progress = follow()
+    progress.record_poll(PollResult(100, 5000), 0.0)
+    progress.record_poll(PollResult(height, 5020), 10.0)
+    assert progress.record_poll(PollResult(2 * height - 100, 5040), 20.0).endswith(time_left)
+
+
 def test_progress_line_has_height_rate_and_time_left() -> None:
     progress = follow()
     assert progress.record_poll(PollResult(400, None), 0.0) == "node-3: 400/5000 (8 %)"

@@ -122,10 +122,12 @@ def test_files_are_written_with_mode_and_group(member: Member) -> None:
     assert {path: (mode, group) for path, (_data, mode, group) in member.files.items()} == {
         "/etc/evnode-ha/chain/follower/args.env": ("0600", "root"),
         "/etc/evnode-ha/chain/follower/evnode.yaml": ("0640", "chaind"),
+        "/etc/evnode-ha/chain/follower/node.json": ("0640", "chaind"),
         "/etc/evnode-ha/chain/follower/restart-delay": ("0644", "root"),
         "/etc/evnode-ha/chain/raft/args.env": ("0600", "root"),
         "/etc/evnode-ha/chain/raft/evnode.yaml": ("0640", "chaind"),
         "/etc/evnode-ha/chain/raft/raft-state.json": ("0644", "root"),
+        "/etc/evnode-ha/chain/raft/node.json": ("0640", "chaind"),
         "/etc/evnode-ha/chain/raft/restart-delay": ("0644", "root"),
         "/srv/n/config/evnode.yaml.backup": ("0600", "chaind"),
         "/var/lib/evnode-ha/chain/applied-config.json": ("0600", "root"),
@@ -235,7 +237,7 @@ def test_host_without_the_unit_is_queried_once() -> None:
 
     found = make(sequencer_info.ActionModule, {"unit": "chain"}, answer).run(task_vars={})["sequencer"]
     assert len(asked) == 1
-    assert found["mode"] == "absent" and "unit_missing" in {problem["id"] for problem in found["problems"]}
+    assert found["mode"] == "absent" and "unit-missing" in {problem["id"] for problem in found["problems"]}
 
 
 def test_connection_error_is_reported_without_the_arguments():

@@ -7,6 +7,7 @@
 from __future__ import annotations
 
 import json
+import time
 import typing as t
 from unittest import mock
 
@@ -29,7 +30,7 @@ def run(answer: dict[str, t.Any], interval_s: float = 1.0) -> tuple[dict[str, t.
         return {"status": {**answer["status"], **raw}, "earlier": earlier}
 
     plugin._execute_module = mock.Mock(side_effect=execute)
-    with mock.patch.object(node_status_info, "Reading") as reading:
+    with mock.patch.object(node_status_info, "ProfileBuilder") as reading:
         reading.return_value.profile.return_value = {"longest_interval_s": interval_s}
         result = plugin.run(task_vars={})
     return result, [call.kwargs["module_args"] for call in plugin._execute_module.call_args_list]
@@ -63,3 +64,18 @@ def test_it_waits_only_for_an_overdue_block(answer: dict[str, t.Any], interval_s
     assert [call["grow_timeout"] for call in calls if call["grow_by"]] == waits_s
     assert result["status"]["profile"] == {"longest_interval_s": interval_s}
     assert "canary" not in json.dumps(result)
+
+
+@pytest.mark.parametrize("option", ["health", "reach"])
+def test_the_controllers_times_enclose_the_reading_of_a_clock(option: str) -> None:
+    plugin = action(node_status_info, {"unit": "chain", option: True})
+    plugin._low_level_execute_command = mock.Mock()
+    plugin._execute_module = mock.Mock(side_effect=lambda **_call: node("follower", clock={"began": time.time()}))
+    clock = plugin.run(task_vars={})["status"]["clock"]
+    assert clock["controller_before"] <= clock["began"] <= clock["controller_after"]
+
+
+def test_a_reading_is_stamped_by_the_controller_whatever_the_clock_of_its_host() -> None:
+    with mock.patch.object(node_status_info.time, "time", return_value=700.0):
+        status = run(node("raft"))[0]["status"]
+    assert (status["read_at"], status["received_at"]) == (1000, 700)

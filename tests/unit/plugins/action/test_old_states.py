@@ -100,8 +100,8 @@ def outage(found: dict[str, t.Any] = RAFT, tag: str = "all", **reports: dict[str
         profile = found if report is not None else {}
         hosts[name] = {
             "discovery_self": {"sequencer": profile},
-            "raft_bootstrap_recorded": result,
-            "raft_bootstrap_outage": result,
+            "recovery_recorded": result,
+            "recovery_outage": result,
         }
     return run_decision(
         "recover_from_outage",

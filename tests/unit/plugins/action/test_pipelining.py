@@ -13,6 +13,7 @@ from pathlib import Path
 from unittest import mock
 
 import pytest
+import yaml
 from ansible.errors import AnsibleActionFail
 from ansible.playbook.play_context import PlayContext
 from ansible.plugins.loader import become_loader, connection_loader, init_plugin_loader
@@ -88,7 +89,7 @@ def test_no_task_sends_secrets_without_pipelining(plugin: t.Any) -> None:
 
 def takes_secrets(module: Path) -> bool:
     """Return whether a module has a no_log option."""
-    return any(
+    return "**UNIT_SPEC" in module.read_text(encoding="utf-8") or any(
         isinstance(node, ast.Dict)
         and any(
             isinstance(key, ast.Constant) and key.value == "no_log" and getattr(value, "value", False)
@@ -101,8 +102,10 @@ def takes_secrets(module: Path) -> bool:
 def test_every_module_with_secrets_has_an_action_that_checks_pipelining() -> None:
     modules = [path for path in (CHECKOUT / "plugins/modules").glob("*.py") if takes_secrets(path)]
     assert {"adopt", "handover", "member", "secret_files"} <= {path.stem for path in modules}
+    routes = yaml.safe_load((CHECKOUT / "meta/runtime.yml").read_text(encoding="utf-8"))["plugin_routing"]["action"]
     for module in modules:
-        action = CHECKOUT / "plugins/action" / module.name
+        name = routes[module.stem]["redirect"].rpartition(".")[2] if module.stem in routes else module.stem
+        action = CHECKOUT / "plugins/action" / f"{name}.py"
         assert action.exists(), f"{module.name} gets its secrets from Ansible's own action"
         assert "import send" not in action.read_text(encoding="utf-8"), f"{action.name}: use execute or call"
 

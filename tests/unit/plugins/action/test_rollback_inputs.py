@@ -53,7 +53,7 @@ def test_a_rollback_keeps_the_settings_if_every_record_is_damaged(sequencer: str
     migrated.write(sequencer, "final", ["single", "follower"])
     values = migrated.hosts[sequencer].snapshot("single").values()
     assert (values["da.auth_token"], values["node.aggregator"]) == ("token-new", "true")
-    assert values.get("raft.enable") != "true" and values.get("db_path") != "/srv/n/data.store"
+    assert values.get("raft.enable") != "true" and values.get("db_path") != "/srv/n/data.member"
     assert migrated.hosts[sequencer].files[RECORD] == b"{", "the rollback may still be aborted"
 
 

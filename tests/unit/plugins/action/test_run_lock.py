@@ -8,7 +8,7 @@ import os
 import subprocess
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import run_lock as _controller
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.lock import is_local_controller
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._records.lock import is_local_controller
 
 
 def test_controller_is_gone_only_after_its_process_exits():

@@ -57,7 +57,8 @@ RUN = """
   tasks:
     - when: fail | default(false) | bool
       block:
-        - ansible.builtin.fail: {msg: the disk is full}
+        - ansible.builtin.fail: {msg: "the disk is {{ item }}"}
+          loop: [full]
       rescue:
         - ansible.builtin.fail: {msg: node-1 produces as before.}
           run_once: true
@@ -126,18 +127,6 @@ def test_verbose_run_shows_every_task(tmp_path: Path, arguments: list[str]) -> N
     assert "TASK [ansible.builtin.debug]" in shown and "PLAY RECAP" in shown
 
 
-def test_settings_of_an_earlier_release_are_listed_in_one_warning(tmp_path: Path) -> None:
-    groups = "[evnode_sequencer]\nnode-1\n[evnode_joiners]\nnode-[2:3]\n[evnode_members:children]\n"
-    settings = "evnode_sequencer\nevnode_joiners\n[all:vars]\nevnode_soak=2\nevnode_raft_dir=/srv/raft\n"
-    (tmp_path / "hosts").write_text(groups + settings)
-    tasks = [{"evnode.sequencer_ha.decide": {"about": "request"}}]
-    (tmp_path / "run.yml").write_text(json.dumps([{"hosts": "localhost", "gather_facts": False, "tasks": tasks}]))
-    done = playbook.run(tmp_path, "run.yml")
-    assert done.returncode == 0, done.stdout
-    assert done.stderr.count("WARNING") == 1
-    assert "evnode_raft_dir: use raft.raft_dir in" in " ".join(done.stderr.split())
-
-
 def test_interpreter_discovery_causes_no_warning(tmp_path: Path) -> None:
     """Ansible warns for each host unless ansible.cfg sets auto_silent, and an installed collection has no such file."""
     # Ansible uses the first one that exists. ansible-core 2.16 uses Debian's.
@@ -187,6 +176,15 @@ def test_narrow_terminal_does_not_split_a_compose_block(monkeypatch: pytest.Monk
     for line in (*block, "A sentence that is wrapped"):
         callback._print(line)
     assert shown[:4] == block and len(shown) == 6
+
+
+def test_narrow_terminal_does_not_split_a_firewall_command(monkeypatch: pytest.MonkeyPatch) -> None:
+    callback, shown = stages.CallbackModule(), []
+    monkeypatch.setattr(callback, "_columns", 20)
+    monkeypatch.setattr(callback._display, "display", lambda text, **_options: shown.append(text))
+    block = ["ufw allow from 127.0.0.1 to any proto tcp port 5001", "firewall-cmd --permanent --add-port=5001/tcp"]
+    callback._print("\n".join([*block, "A sentence that is wrapped"]))
+    assert shown[:2] == block and len(shown) == 4
 
 
 def test_interrupted_run_reports_what_continues_without_it(tmp_path: Path) -> None:

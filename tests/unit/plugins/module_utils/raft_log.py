@@ -113,3 +113,10 @@ def write_vote(raft_dir, term, candidate):
     values = [(0, b"CurrentTerm", key(term)), (0, b"LastVoteCand", candidate.encode()), (0, b"LastVoteTerm", key(term))]
     bucket = leaf(2, [(1, b"conf", struct.pack("<QQ", 3, 0))])
     (raft_dir / "raft-stable.db").write_bytes(meta(0, 2, 1) + meta(1, 2, 2) + bucket + leaf(3, values))
+
+
+def write_raft_files(raft_dir, *, log, votes):
+    """Write both files with these transaction IDs. Bolt uses its two meta pages in turn."""
+    for name, transaction in (("raft-log.db", log), ("raft-stable.db", votes)):
+        pages = sorted((transaction, transaction - 1), key=lambda each: each % 2)
+        (raft_dir / name).write_bytes(meta(0, 2, pages[0]) + meta(1, 2, pages[1]))

@@ -47,6 +47,16 @@ def test_handover_is_started_with_the_given_settings_and_followed(run_module, mo
     assert KEY not in str(found) + str(settings)
 
 
+@pytest.mark.parametrize("outcome", ["aborted", "waiting"])
+def test_a_handover_that_is_not_committed_fails_unless_the_caller_checks(run_module, monkeypatch, outcome):
+    receipt = {"outcome": outcome, "reason": "node-3 is away"}
+    monkeypatch.setattr(handover.launch, "start", lambda _settings, _key: True)
+    monkeypatch.setattr(handover.launch, "follow", lambda _settings: receipt)
+    found = run_module(handover, GIVEN)
+    assert found["failed"] and "node-3 is away" in found["msg"] and found["receipt"] == receipt
+    assert not run_module(handover, {**GIVEN, "require_commit": False}).get("failed")
+
+
 @pytest.mark.parametrize(
     ("configured", "ports", "required"),
     [([], (9090,), False), ([80], (80,), True)],
@@ -56,6 +66,13 @@ def test_client_ports_are_closed(configured, ports, required):
     node = {**PROFILE, "client_ports": [9090]}
     settings = handover.build_settings({**GIVEN, "profile": node, "intake_ports": configured})
     assert (settings.intake_ports, settings.intake_required) == (ports, required)
+
+
+@pytest.mark.parametrize("block_time_s", [1, 60], ids=["lazy", "slow"])
+def test_the_proxy_is_drained_however_rare_blocks_are(monkeypatch, block_time_s):
+    monkeypatch.setattr(handover, "with_proxy_ports", lambda _unit, ports, stops_client: [*ports, 8545])
+    node = {**PROFILE, "block_time_s": block_time_s, "longest_interval_s": 60}
+    assert handover.build_settings({**GIVEN, "profile": node, "intake_ports": []}).intake_ports == (8545,)
 
 
 @pytest.mark.parametrize("has_filters", [True, False])
@@ -79,7 +96,7 @@ def test_lazy_chain_gets_a_timeout_that_covers_its_interval():
     [
         ("127.0.0.1:7331", "/ip4/0.0.0.0/tcp/7676", ["127.0.0.1:7331", "0.0.0.0:7676"]),
         ("10.0.0.1:7331", "/ip4/10.0.0.1/tcp/7676", ["10.0.0.2:7331", "10.0.0.2:7676"]),
-        (":7331", "/ip6/::/tcp/7676/ws", ["0.0.0.0:7331", "[::]:7676"]),
+        (":7331", "/ip6/::/tcp/7676/ws", ["0.0.0.0:7331", "0.0.0.0:7676"]),
         ("localhost:7331", "/ip4/0.0.0.0/udp/7676/quic-v1", ["127.0.0.1:7331"]),
         ("node-1:7331", "/ip4/0.0.0.0/tcp/7676", ["0.0.0.0:7676"]),
     ],
@@ -87,6 +104,13 @@ def test_lazy_chain_gets_a_timeout_that_covers_its_interval():
 def test_a_member_listens_like_the_sequencer_at_its_own_address(rpc, p2p, expected):
     node = {"effective": {"rpc.address": {"value": rpc}, "p2p.listen_address": {"value": p2p}}}
     assert handover.listen_addresses(node, of_sequencer="10.0.0.1", of_member="10.0.0.2") == expected
+
+
+def test_an_ipv6_member_listens_for_peers_on_ipv6():
+    values = {"rpc.address": "127.0.0.1:7331", "p2p.listen_address": "/ip4/0.0.0.0/tcp/7676"}
+    node = {"effective": {key: {"value": value} for key, value in values.items()}}
+    found = handover.listen_addresses(node, of_sequencer="10.0.0.1", of_member="fd00::2")
+    assert found == ["127.0.0.1:7331", "[::]:7676"]
 
 
 @pytest.mark.parametrize(

@@ -19,25 +19,53 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.modules import member, member_files
+from ansible_collections.evnode.sequencer_ha.plugins.modules import (
+    member,
+    member_files,
+    member_removal,
+    member_services,
+    member_unit,
+)
 from tests.unit.playbook import CHECKOUT
 from tests.unit.plugins.conftest import CHAIN_USER, GROUP, UNIT, USER, received, write_script
 
-DIRECTORIES = ("etc", "state", "units")
+# No other test and no real node has this unit, so the module finds none of their files or firewall tables.
+NAME = "module-test"
+# Every directory in which the module writes files.
+DIRECTORIES = {
+    "_system.paths": {
+        "CONFIG_DIR": "etc",
+        "STATE_DIR": "state",
+        "UNITS": "units",
+        "MOUNTS_UNITS": "mounts/units",
+        "PROXY_DIR": "proxy",
+        "LIBRARY_DIR": "lib",
+        "RUNTIME_DIR": "run",
+    },
+    "_member.raft_record": {"STATE_DIRECTORIES": "services"},
+    "_services.needrestart": {"DIRECTORY": "needrestart"},
+}
 
 
 def run(arguments: dict[str, t.Any], tools: Path, *, check: bool = False) -> dict[str, t.Any]:
-    """Run the module in its own interpreter, with ``tools`` first in PATH and its files beside it."""
+    """Run the module of a state in its own interpreter, with ``tools`` first in PATH and its files beside it."""
     payload = {"ANSIBLE_MODULE_ARGS": {**arguments, "_ansible_check_mode": check, "_ansible_diff": True}}
+    redirections = "".join(
+        f"importlib.import_module('ansible_collections.evnode.sequencer_ha.plugins.module_utils.{module}')"
+        f".{constant} = {str(tools.parent / name)!r}\n"
+        for module, constants in DIRECTORIES.items()
+        for constant, name in constants.items()
+    )
+    (name,) = (
+        each.__name__ for each in (member_removal, member_services, member_unit) if arguments["state"] in each.STATES
+    )
     code = (
-        "import sys\n"
+        f"import importlib, sys\n{redirections}"
         "from ansible.module_utils import basic\n"
-        "from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import paths\n"
-        f"paths.CONFIG_DIR, paths.STATE_DIR, paths.UNITS = {[str(tools.parent / name) for name in DIRECTORIES]}\n"
-        "from ansible_collections.evnode.sequencer_ha.plugins.modules import member\n"
+        f"from {name} import main\n"
         # What ansible.module_utils.testing does, which ansible-core 2.16 does not have.
         "basic._ANSIBLE_ARGS, basic._ANSIBLE_PROFILE = sys.stdin.buffer.read(), 'legacy'\n"
-        "member.main()\n"
+        "main()\n"
     )
     done = subprocess.run(
         [sys.executable, "-c", code],
@@ -76,33 +104,33 @@ def profile(tmp_path: Path) -> dict[str, t.Any]:
     write_key = f"mkdir $3/config && cat > $3/config/node_key.json <<'END'\n{json.dumps(key)}\nEND"
     binary = write_script(tmp_path / "node", write_key)
     return {
-        "unit": "chain", "binary": str(binary), "binary_sha256": hashlib.sha256(binary.read_bytes()).hexdigest(),
+        "unit": NAME, "binary": str(binary), "binary_sha256": hashlib.sha256(binary.read_bytes()).hexdigest(),
         "home": str(tmp_path / "home"), "user": USER, "group": GROUP, "environment": [], "timeout_stop_s": 90,
         "yaml_path": str(tmp_path / "home" / "config" / "evnode.yaml"), "db_path": str(tmp_path / "home" / "data"),
     }  # fmt: skip
 
 
 def step(state: str, profile: dict[str, t.Any], tools: Path, *, check: bool = False, **more: t.Any) -> dict[str, t.Any]:
-    """Run the member module with this state."""
+    """Run this state."""
     cluster = {"number": 1, "port": 5001, "raft_dir": str(tools.parent / "raft"), "members": []}
     given = {"state": state, "profile": profile, "cluster": cluster, "name": "node-2", "run": "r", **more}
     return run(given, tools, check=check)
 
 
 def test_a_full_node_is_started_once(tmp_path: Path, tools: Path, profile: dict[str, t.Any]) -> None:
-    directory = tmp_path / "etc" / "chain" / "follower"
+    directory = tmp_path / "etc" / NAME / "follower"
     directory.mkdir(parents=True)
     for name in ("args.env", "evnode.yaml"):
         (directory / name).write_text("")
     predicted = step("following", profile, tools, check=True)
     assert predicted["changes"] == [
         "switch the mode from absent to follower",
-        "start chain.service: the unit is inactive",
+        f"start {NAME}.service: the unit is inactive",
     ]
-    assert not os.path.lexists(tmp_path / "etc" / "chain" / "current")
+    assert not os.path.lexists(tmp_path / "etc" / NAME / "current")
     assert step("following", profile, tools)["changes"] == predicted["changes"]
-    assert os.readlink(tmp_path / "etc" / "chain" / "current") == "follower"
-    assert systemctl_calls(tmp_path) == ["restart -- chain.service"]
+    assert os.readlink(tmp_path / "etc" / NAME / "current") == "follower"
+    assert systemctl_calls(tmp_path) == [f"restart -- {NAME}.service"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="files get the owners of a member")
@@ -133,27 +161,25 @@ def test_unit_is_installed_once_and_disabled_before_removal(
     assert (again["changed"], again["peer_id"]) == (False, first["peer_id"])
     assert systemctl_calls(tmp_path) == ["daemon-reload"]
     assert step("absent", profile, tools)["changed"] is True
-    assert not (tmp_path / "units" / "chain.service").exists()
-    assert systemctl_calls(tmp_path)[1:] == ["disable --quiet -- chain.service", "daemon-reload"]
+    assert not (tmp_path / "units" / f"{NAME}.service").exists()
+    assert systemctl_calls(tmp_path)[1:] == [f"disable --quiet -- {NAME}.service", "daemon-reload"]
     assert step("absent", profile, tools)["changed"] is False
 
 
-def test_one_call_brings_the_unit_and_the_watch_service_up_to_date(tools: Path, profile: dict[str, t.Any]) -> None:
+def test_one_call_brings_all_services_up_to_date(tools: Path, profile: dict[str, t.Any]) -> None:
     node = {**profile, "execution": None, "block_time_s": 1.0, "rpc_address": "127.0.0.1:1"}
     me = {"name": "node-2", "node_id": "node-2", "address": "10.0.0.2", "raft_address": "10.0.0.2:5001"}
     cluster = {"number": 1, "port": 5001, "raft_dir": str(tools.parent / "raft"), "members": [me]}
-    unit_only, both = (
-        step("installed", node, tools, check=True, cluster=cluster, **options)["changes"]
-        for options in ({}, {"watch_port": 0})
-    )
-    added = [change.rpartition("/")[2].split("-")[1] for change in both if change not in unit_only]
-    assert added == [kind for kind in ("watch", "gone", "guard", "repair", "da") for _file in range(2)]
+    changes = step("services_installed", node, tools, check=True, cluster=cluster, watch_port=0)["changes"]
+    added = [change.rpartition("/")[2].split("-")[:2][-1] for change in changes]
+    services = [kind for kind in ("watch", "gone", "guard", "drain", "repair", "da") for _file in range(2)]
+    assert added == ["mounts.conf", *services, "services.json"]
 
 
 def test_mode_link_of_the_sequencer_is_removed_with_its_drop_in(
     tmp_path: Path, tools: Path, profile: dict[str, t.Any]
 ) -> None:
-    link = tmp_path / "etc" / "chain" / "current"
+    link = tmp_path / "etc" / NAME / "current"
     (link.parent / "single").mkdir(parents=True, exist_ok=True)
     link.symlink_to("single")
     assert step("unmanaged", profile, tools, role="sequencer", check=True)["changed"] is True
@@ -177,7 +203,7 @@ def test_check_mode_reports_leftovers_of_an_old_cluster(tmp_path: Path, tools: P
 def test_recorded_configuration_is_kept_only_for_a_migration_in_preparation(
     tmp_path: Path, tools: Path, profile: dict[str, t.Any], keep_staged: bool, was_member: bool, is_removed: bool
 ) -> None:
-    record = tmp_path / "state" / "chain" / "applied-config.json"
+    record = tmp_path / "state" / NAME / "applied-config.json"
     record.parent.mkdir(parents=True, exist_ok=True)
     record.write_text("{}")
     (tmp_path / "raft").mkdir()
@@ -200,7 +226,7 @@ def test_symlinked_home_does_not_change_the_owner_of_its_target(
     node = {"unit": "x", "user": CHAIN_USER, "group": CHAIN_USER, "binary": "/usr/bin/env", "home": home}
     node.update(db_path=f"{home}/data", yaml_path=f"{home}/config/evnode.yaml")
     given = {"profile": {**node, "binary_sha256": "any"}, "cluster": {"raft_dir": f"{home}/raft"}}
-    result = run_module(member, {**given, "state": "prepared", "name": "node-2", "run": "r"})
+    result = run_module(member_unit, {**given, "state": "prepared", "name": "node-2", "run": "r"})
     assert os.stat(victim).st_uid == 0
     assert result["failed"] is True and str(account_home) in result["msg"]
 
@@ -209,7 +235,7 @@ def test_symlinked_home_does_not_change_the_owner_of_its_target(
     ("module", "state", "missing"),
     [
         (member_files, "config_checked", "files"),
-        (member, "inspected", "files, run_key"),
+        (member_services, "inspected", "files, run_key"),
         (member, "fault_injected", "fault"),
     ],
 )

@@ -15,14 +15,28 @@ from ansible.errors import AnsibleActionFail
 
 from ansible_collections.evnode.sequencer_ha.plugins.action import member_files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.pending_restart import RestartRequest
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.state_module import list_options
 from tests.unit.plugins.action.test_member_actions import ARGUMENTS, make, variables
 from tests.unit.plugins.reachable import Definition, find_attributes
 from tests.unit.roles.test_expressions import PREFIX, find_mappings, read_files
 
-MODULES = ("member", "member_binary", "member_files", "member_firewall")
+MODULES = (
+    "member",
+    "member_binary",
+    "member_chain_file",
+    "member_files",
+    "member_firewall",
+    "member_raft",
+    "member_removal",
+    "member_services",
+    "member_unit",
+)
 ALWAYS_SET = {"profile", "cluster", "name", "run", "config_dir", "state_dir", "run_dir", "unit_dir"}
-# The firewall's states that ``member`` calls need no addresses.
-LEFT_AT_DEFAULT = {"member": {"addresses"}}
+# The action ``member`` passes them to each of its modules.
+MAY_BE_UNREAD = {"role", "environment"}
+# The store link finds the client itself. A removal only locates the services, and builds none.
+LEFT_AT_DEFAULT = {"member_raft": {"client"}, "member_removal": {"client", "intake_ports", "self_repair"}}
 
 
 def load(name: str) -> t.Any:
@@ -40,7 +54,11 @@ def read_spec(name: str) -> dict[str, t.Any]:
 def test_a_module_has_the_options_that_its_states_read(name: str) -> None:
     """A state that read any other field of ``Member`` would silently get its default."""
     read = find_attributes(Definition.of(load(name).main), "member").keys() & set(Member._fields)
-    assert read - ALWAYS_SET - LEFT_AT_DEFAULT.get(name, set()) == read_spec(name).keys() - ALWAYS_SET - {"state"}
+    read |= {option for step in load(name).STATES.values() for option in list_options(step)}
+    if "request" in read:
+        read = read - {"request"} | set(RestartRequest._fields)
+    options = read_spec(name).keys() - ALWAYS_SET - {"state"}
+    assert options - MAY_BE_UNREAD <= read - ALWAYS_SET - LEFT_AT_DEFAULT.get(name, set()) <= options
 
 
 @pytest.mark.parametrize("name", MODULES)

@@ -29,7 +29,7 @@ def test_host_info_neither_stops_nor_reports_an_earlier_listener(
     run_module: t.Any, used_port: int, is_probe: bool
 ) -> None:
     pid, stop = os.getpid() if is_probe else 0, mock.Mock()
-    with mock.patch.multiple(port, read_main_pid=mock.Mock(return_value=pid), stop_and_reset=stop):
+    with mock.patch.multiple(port, find_main_pid=mock.Mock(return_value=pid), stop_and_reset=stop):
         host = run_module(host_info, {"ports": [used_port]})["host"]
     stop.assert_not_called()
     assert host["listening"] == {str(used_port): not is_probe}

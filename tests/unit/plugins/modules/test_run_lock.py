@@ -7,11 +7,16 @@ from __future__ import annotations
 
 import json
 import os
+from pathlib import Path
+from unittest import mock
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import lock as lock_file
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.receipt import RECEIPT_RECORD
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._records import lock as lock_file
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import FileError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._upgrade import formats, records
 from ansible_collections.evnode.sequencer_ha.plugins.modules import run_lock
 
 
@@ -58,10 +63,10 @@ def test_lock_is_refused_if_the_mode_changed_since_it_was_read(lock):
 def test_handover_blocks_the_lock_until_it_finishes_or_waits_for_a_lost_host(lock, handover):
     settings, path = handover
     assert "the handover of run run-1 is in progress on this host" in lock("single")["msg"]
-    with open(settings.receipt, "w", encoding="utf-8") as file:
+    with open(RECEIPT_RECORD.path(settings.state), "w", encoding="utf-8") as file:
         json.dump({"run": "run-1", "final": True}, file)
     assert "failed" not in lock("single")
-    os.remove(settings.receipt)
+    os.remove(RECEIPT_RECORD.path(settings.state))
     os.utime(path, (0, 0))
     assert "failed" not in lock("single")
 
@@ -106,3 +111,24 @@ def test_a_run_that_has_lost_the_lock_leaves_the_new_holders_marker(lock, run_mo
     assert marker.exists()
     call("second", "finished")
     assert not marker.exists()
+
+
+def test_a_newer_format_is_refused_before_the_lock_is_taken(run_module, lock, tmp_path):
+    formats.write_format("ev-node")
+    Path(formats.format_path("ev-node")).write_text("12")
+    for result in (lock("single"), run_module(run_lock, {"unit": "ev-node", "run": "r"}, check=True)):
+        assert result["failed"] and "data format 12" in result["msg"]
+    assert not (tmp_path / "RUNTIME_DIR").exists()
+
+
+def test_a_run_that_writes_nothing_else_leaves_no_format_number(run_module, lock):
+    run_module(run_lock, {"unit": "ev-node", "run": "run-2"}, check=True)
+    assert not os.path.exists(formats.STATE_DIR)
+    assert lock("single")["changed"] is False and formats.read_format("ev-node") == formats.FORMAT
+    run_module(run_lock, {"unit": "ev-node", "run": "run-2", "state": "absent"})
+    assert not os.path.exists(formats.STATE_DIR)
+
+
+def test_records_that_cannot_be_written_stop_no_run(lock, monkeypatch, tmp_path):
+    monkeypatch.setattr(records, "upgrade", mock.Mock(side_effect=FileError("the disk is full")))
+    assert not lock("single").get("failed") and (tmp_path / "RUNTIME_DIR/ev-node/lock.json").exists()

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import ProfileBuilder
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer import check_sequencer as judge
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
 from tests.unit.plugins.conftest import CHAIN_USER, systemd_reply, write_process, write_script
@@ -86,7 +86,7 @@ class Sequencer:
 
     def profile(self, program: Path | None = None, arguments: Sequence[str] | None = None) -> dict[str, t.Any]:
         """Return the profile that a migration uses. The node is not queried, and its binary is not run."""
-        reading = Reading(self.raw(program, arguments), self.overrides)
+        reading = ProfileBuilder(self.raw(program, arguments), self.overrides)
         request = {**reading.request(), "rpc_address": "", "timeout_s": 0, "settings": False}
         return checked_profile(reading, discovery.probe(request, host=self.host))
 

@@ -16,7 +16,7 @@ services:
     command: >-
       node --datadir=/root/reth --chain=/root/genesis.json --log.file.directory=/root/logs
       --metrics=0.0.0.0:9001 --authrpc.addr=0.0.0.0 --authrpc.port=8551 --authrpc.jwtsecret=/root/jwt/jwt.hex
-      --http --http.addr=0.0.0.0 --http.port=8545 ${RETH_FLAGS}
+      --http --http.addr=0.0.0.0 --http.port=8545 ${RETH_FLAGS} ${ENGINE_FLAGS}
     ports: ["8545:8545", "9002:9001"]
     volumes:
       - ../single-sequencer/genesis.json:/root/genesis.json:ro
@@ -36,6 +36,7 @@ services:
       EVM_ETH_URL: http://ev-reth-fullnode:8545
       EVM_JWT_SECRET_FILE: /root/jwt/jwt.hex
       DA_ADDRESS: http://local-da:7980
+      DA_AUTH_TOKEN: s3cr3t"'$$x#\n
       DA_HEADER_NAMESPACE: headers
       DA_DATA_NAMESPACE: data
     extra_hosts: ["${LAB_ADAPTED}-fullnode:172.31.255.2"]

@@ -17,7 +17,8 @@ services:
       - >-
         ev-reth node --datadir /root/reth --chain /root/genesis.json --log.file.directory /root/logs
         --metrics 0.0.0.0:9001 --authrpc.addr 0.0.0.0 --authrpc.port 8551 --authrpc.jwtsecret /root/jwt/jwt.hex
-        --http --http.addr 0.0.0.0 --http.port 8545 ${RETH_FLAGS}
+        --http --http.addr 0.0.0.0 --http.port 8545 --ws --ws.addr 0.0.0.0 --ws.api admin,eth,net,web3
+        ${RETH_FLAGS}
     ports: ["9000:9001"]
     volumes:
       - ./genesis.json:/root/genesis.json:ro

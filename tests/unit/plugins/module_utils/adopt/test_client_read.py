@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import os
 import socket
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -20,6 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import ESTABLISHED, LISTEN, TcpSocket
 from tests.unit.plugins.conftest import Commands
+from tests.unit.plugins.module_utils.started_process import start_process
 
 LOOPBACK, ELSEWHERE = "0100007F", "0900000A"
 ID = "0a" * 32
@@ -29,7 +29,7 @@ class Helper:
     """A fake sidecar process with simulated sockets."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, volume: Path) -> None:
-        self._process = subprocess.Popen(["sleep", "60"])
+        self._process = start_process(["sleep", "60"])
         pid = self._process.pid
         mounts = (origin.Mount(str(volume), "/config", None, writable=True),)
         self.container = origin.Container(ID, "docker", None, name="shim", mounts=mounts)

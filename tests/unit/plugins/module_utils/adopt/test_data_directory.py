@@ -9,7 +9,6 @@ from __future__ import annotations
 import dataclasses
 import os
 import shutil
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -19,6 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.data_di
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._adopt.record import AdoptError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 from tests.unit.plugins.conftest import CHAIN_USER
+from tests.unit.plugins.module_utils.started_process import start_process
 
 
 def in_container(pid: int, *mounts: origin.Mount) -> origin.Origin:
@@ -41,7 +41,7 @@ def data(public_dir: Path) -> Path:
 @pytest.fixture
 def client(data: Path) -> Iterator[origin.Origin]:
     """An unprivileged process with a writable mount of ``data``."""
-    with subprocess.Popen(["sleep", "600"], user=CHAIN_USER, group=CHAIN_USER, extra_groups=[]) as process:
+    with start_process(["sleep", "600"], user=CHAIN_USER, group=CHAIN_USER, extra_groups=[]) as process:
         yield in_container(process.pid, origin.Mount(str(data), "/data", None, writable=True))
         process.kill()
 

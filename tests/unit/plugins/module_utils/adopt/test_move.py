@@ -269,6 +269,7 @@ def test_the_record_of_an_earlier_version_is_read(tmp_path: Path) -> None:
         "old": {**EARLIER_PROCESS, "engine": "docker", "started_by": ""},
         "client": None,
         "forwards": {},
+        "compose_edits": {},
         "subnets": [],
         **{name: [] for name in ("compose", "compose_undo", "published", "peers")},
     }

@@ -56,11 +56,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 http.server.ThreadingHTTPServer.allow_reuse_address = True
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 7331), Handler)
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
 threading.Thread(target=server.serve_forever, daemon=True).start()
-ending = threading.Event()
-signal.signal(signal.SIGTERM, lambda *_signal: ending.set())
 open("/pid", "w").write(str(os.getpid())) if "/root/" in sys.argv[1] else None
-while not ending.wait(0.03):
+while not signal.sigtimedwait({signal.SIGTERM}, 0.03):
     line = f"{len(blocks) + 1} {time.time_ns()} {os.getuid()}"
     log.write(line + "\\n")
     log.flush()
@@ -87,11 +86,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         pass
 http.server.ThreadingHTTPServer.allow_reuse_address = True
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 8545), Handler)
+signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGTERM})
 threading.Thread(target=server.serve_forever, daemon=True).start()
-ending = threading.Event()
-signal.signal(signal.SIGTERM, lambda *_signal: ending.set())
 open("/client-pid", "w").write(str(os.getpid())) if "/root/" in sys.argv[1] else None
-ending.wait()
+signal.sigwait({signal.SIGTERM})
 """
 # A sidecar between the node and its client, in the client's network.
 HELPER = """\

@@ -83,7 +83,7 @@ def test_a_containers_ports_are_separate_from_the_hosts(tmp_path: Path, engine: 
     listen(child, ("127.0.0.1", 6061, 7))
     with (node / "net" / "tcp").open("a") as table:
         table.write("\n" + (child / "net" / "tcp").read_text().partition("\n")[2])
-    (child / "stat").write_text(f"77 (db) S {PID}")
+    (child / "stat").write_text(f"77 (db) S {PID} {'0 ' * 20}")
     (child / "fd").mkdir()
     (child / "fd" / "0").symlink_to("socket:[7]")
 

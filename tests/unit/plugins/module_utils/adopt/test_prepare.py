@@ -33,6 +33,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from tests.unit.plugins.conftest import CHAIN_USER, Commands, FakeClock, RecordedNode
 from tests.unit.plugins.module_utils.adopt.test_data_directory import in_container
 from tests.unit.plugins.module_utils.adopt.test_move import EARLIER_RECORD
+from tests.unit.plugins.module_utils.started_process import start_process
 
 
 @pytest.fixture
@@ -220,7 +221,7 @@ def test_child_processes_may_use_the_data(public_dir: Path) -> None:
         install.verify_exclusive_use(process.pid, str(public_dir), "the node")
         with (
             open(public_dir / "block", encoding="ascii") as block,
-            subprocess.Popen(["sleep", "9"], stdin=block) as other,
+            start_process(["sleep", "9"], stdin=block) as other,
         ):
             with pytest.raises(AdoptError, match=f"only by the node but also by process {other.pid}, possibly"):
                 install.verify_exclusive_use(process.pid, str(public_dir), "the node")

@@ -83,6 +83,22 @@ def test_stores_on_one_file_system_share_its_space(tmp_path: Path, monkeypatch: 
         manifest.require_space({str(tmp_path / "node"): 2 << 30, str(tmp_path / "client"): 2 << 30})
 
 
+@pytest.mark.parametrize(
+    ("size_gib", "is_shared", "is_refused"), [(2, True, False), (4, True, True), (4, False, False)]
+)
+def test_a_backup_leaves_the_node_enough_space(tmp_path, monkeypatch, size_gib, is_shared, is_refused):
+    store, directory = store_at(tmp_path / "data"), str(tmp_path / "backups")
+    monkeypatch.setattr(create, "_refuse_data_outside_the_store", lambda _backup: None)
+    monkeypatch.setattr(create.estimate, "measure_size", lambda _store: (size_gib - 1) << 30)
+    monkeypatch.setattr(disk, "free_bytes", lambda _path: 5 << 30)
+    monkeypatch.setattr(disk, "device_of", lambda path: 1 if is_shared or path == store.path else 2)
+    monkeypatch.setattr(create.disks, "_read_space", lambda path, _: {"path": path, "free": 5 << 30, "total": 99 << 30})
+    backup = mock.Mock(unit="chain", directory=directory, partial=f"{directory}/.partial", stores=lambda: [store])
+    backup.estimate_software.return_value = 1 << 30
+    with pytest.raises(BackupError, match="keep 2048 MiB") if is_refused else contextlib.nullcontext():
+        create.copy_halted(backup, mock.Mock(), check=True)
+
+
 def test_deeply_nested_directories_are_refused(written: Path) -> None:
     written.joinpath("store", *["d"] * 100).mkdir(parents=True)
     with pytest.raises(BackupError, match="more than 100 levels"):
@@ -178,6 +194,7 @@ def test_a_halted_member_is_copied_only_while_nothing_runs(monkeypatch, client_s
         monkeypatch.setattr(create, name, fake)
     monkeypatch.setattr(create, "recorded_data_in_home", lambda _directory: [])
     monkeypatch.setattr(create.Backup, "stores", lambda _backup: [])
+    monkeypatch.setattr(create.Backup, "estimate_software", lambda _backup: 0)
     monkeypatch.setattr(manifest, "require_space", mock.Mock())
     monkeypatch.setattr(create.systemd, "show", lambda unit, *_names, **_options: {"ActiveState": states[unit]})
     profile = {"unit": "node", "chain_id": "c", "db_path": "/nonexistent"}

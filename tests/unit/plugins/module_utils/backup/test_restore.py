@@ -42,7 +42,7 @@ SCAN = published.scan
 
 @pytest.fixture
 def backup(tmp_path: Path) -> t.Any:
-    for name in ("store/db/1.sst", "config/genesis.json"):
+    for name in ("store/db/1.sst", "config/genesis.json", "software/node"):
         (tmp_path / name).parent.mkdir(parents=True)
         (tmp_path / name).write_text(name)
     manifest.write_manifest(t.cast("t.Any", str(tmp_path)), {})
@@ -51,7 +51,7 @@ def backup(tmp_path: Path) -> t.Any:
 
 def verified(path: t.Any) -> set[str]:
     contents = verify.read_contents(verify.open_backup(str(path)))
-    verify.verify_data(str(path), 3)
+    verify.verify_data(str(path), 4)
     return set(contents.files)
 
 
@@ -67,6 +67,8 @@ def test_only_the_small_files_of_a_backup_are_returned(backup: Path) -> None:
     ("damage", "message"),
     [
         (lambda path: append(path / "store/db/1.sst", "x"), "1.sst' has the wrong checksum"),
+        (lambda path: append(path / "software/node", "x"), "node' has the wrong checksum"),
+        (lambda path: (path / "software/client").touch(), "client' is not listed"),
         (lambda path: append(path / "manifest.json", " "), "manifest.json' has the wrong checksum"),
         (lambda path: (path / "store/db/1.sst").unlink(), "1.sst' is missing"),
         (lambda path: (path / "SHA256SUMS").unlink(), "SHA256SUMS is missing"),
@@ -372,7 +374,7 @@ def test_a_binary_that_the_copy_replaced_is_refused(
     restarting: tuple[Plan, mock.Mock], monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     plan, binary = restarting[0], tmp_path / "node"
-    monkeypatch.setattr(restore.states, "prepare_host", mock.MagicMock())
+    monkeypatch.setattr(restore.unit_states, "prepare_host", mock.MagicMock())
     monkeypatch.setattr(restore, "_copy_data", lambda *_args, **_options: binary.write_text("from the backup"))
     with pytest.raises(BackupError, match="no longer evnode_program"):
         restore.install_data(plan._replace(node={**plan.node, "binary": str(binary), "binary_sha256": "0" * 64}))

@@ -12,12 +12,15 @@ from __future__ import annotations
 import base64
 import compileall
 import hashlib
+import io
 import json
 import os
 import shutil
+import tarfile
 import typing as t
 from pathlib import Path
 
+from tests.unit.plugins.module_utils.execution_client.test_install_in_systemd import PROGRAM as CLIENT
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
 
 STRIDE = 1 if os.environ.get("LAB_EXTENDED") else 19
@@ -66,6 +69,7 @@ RUN = f"""\
 import json, os, shutil, sys
 sys.path.insert(0, "/collection")
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import create, restore, restore_checks, verify
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restore_execution import add_client_unit
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.restore_plan import Plan
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store import ensure_member_path
 node = {PROFILE!r}
@@ -85,13 +89,19 @@ else:
         "{HOME}/raft-4",
         {{}}, None, None, {{}}, [], 120, 600,
     )
+    if os.path.exists("/software.json"):
+        url, software = "http://127.0.0.1:8545", json.load(open("/software.json"))
+        node.update(jwt_file=None, application_flags=["--evm.eth-url", url, "--evm.engine-url", url])
+        plan = plan._replace(file_count=9, client=("", url), software=software, address="127.0.0.11")
+        assert restore_checks.inspect(plan) == {{"missing": [], "installs_client": True, "client_problem": None}}
+        plan = add_client_unit(plan)
     checked = restore_checks.check(plan)
     if checked["mode"] != "single":
-        if not checked["has_binary"]:
+        if not checked["has_binary"] and not plan.software:
             shutil.copy("/upload", "/var/lib/evnode-ha-chain.upload")
         restore.install_data(plan)
         ensure_member_path(node["db_path"], restore.service_account(node))
-        for mode, arguments in ("follower", "full {HOME}/data.store"), ("single", "sequencer {HOME}/data"):
+        for mode, arguments in ("follower", "full {HOME}/data.member"), ("single", "sequencer {HOME}/data"):
             os.makedirs("/etc/evnode-ha/chain/" + mode, exist_ok=True)
             for name, text in ("evnode.yaml", ""), ("args.env", f'EVNODE_HA_ARGS="start {{arguments}}"'):
                 with open(f"/etc/evnode-ha/chain/{{mode}}/{{name}}", "w") as file:
@@ -178,3 +188,70 @@ def test_an_interrupted_backup_finishes_and_leaves_no_incomplete_one(private_sys
             assert (backup / "store/blocks").read_text() == BLOCKS, step
             shutil.rmtree(backup)
         wait_for_node()
+
+
+def pack(**files: str) -> bytes:
+    content = io.BytesIO()
+    with tarfile.open(fileobj=content, mode="w") as archive:
+        for name, text in files.items():
+            member = tarfile.TarInfo(name)
+            member.size = len(text)
+            archive.addfile(member, io.BytesIO(text.encode()))
+    return content.getvalue()
+
+
+def test_a_blank_host_gets_all_software_from_the_backup(private_systemd: PrivateSystemd) -> None:
+    machine = private_systemd
+    backup = {
+        "manifest.json": b"{}",
+        "store/blocks": BLOCKS.encode(),
+        "client/chaindata/genesis": b"0xbb",
+        "software/node": NODE.encode(),
+        "software/node-libraries.tar": pack(libc="library"),
+        "software/client": CLIENT.encode(),
+        "software/chain.json": b'{"config": {}}',
+        "software/opt-proxy.tar": pack(proxy="sidecar"),
+    }
+    sidecar, chain_file = "/opt/proxy", "/srv/geth/geth/chain.json"
+    helper = {"unit": "proxy", "text": "[Service]\nExecStart=/bin/true\n", "root": sidecar, "tree": "", "ports": []}
+    client = {
+        "unit": "geth", "program": "/opt/geth", "program_sha256": hashlib.sha256(CLIENT.encode()).hexdigest(),
+        "user": "execution", "group": "execution", "home": "/", "directories": ["/srv/geth"], "environment": [],
+        "arguments": ["--datadir", "/srv/geth", "--http", "--override.genesis", chain_file],
+        "files": [{"path": path, "sha256": "", "content": ""} for path in ("/srv/geth/jwt", chain_file)],
+        "jwt_file": "/srv/geth/jwt", "genesis_file": "", "bytes": 0, "address": "127.0.0.13", "genesis_hash": "bb",
+        "chain_id": 7, "ports": [8545], "jwt": "", "helpers": [{**helper, "environment_file": "", "environment": []}],
+    }  # fmt: skip
+    later = '{"config": {"osakaTime": 2000}}'
+    software = {
+        "machine": os.uname().machine,
+        "files": [name.partition("/")[2] for name in backup if name.startswith("software/")],
+        "client": client,
+        "jwt": None,
+        "mounted": {"proxy": base64.b64encode(pack(token="mounted")).decode()},
+        "chain_file": base64.b64encode(later.encode()).decode(),
+        "timestamp": 1000,
+    }
+    backup["client/chain.json"] = backup["software/chain.json"]
+    sums = "".join(f"{hashlib.sha256(content).hexdigest()}  {name}\n" for name, content in backup.items())
+    (machine.root / "backup").mkdir(mode=0o700)
+    for name, content in backup.items():
+        (machine.root / "backup" / name).parent.mkdir(parents=True, exist_ok=True)
+        (machine.root / "backup" / name).write_bytes(content)
+    boot(machine, {"/backup/SHA256SUMS": sums, "/software.json": json.dumps(software)})
+
+    assert machine.run("/usr/bin/python3", "/run.py", "unconfirmed", limit=900) == "finished\n"
+    jwt = (machine.root / "srv/geth/jwt").read_text()
+    client_pid = machine.show("geth.service", "MainPID")
+    assert machine.run("/usr/bin/python3", "/run.py", "confirmed", limit=900) == "finished\n"
+    assert len(jwt) == 64 and machine.show("geth.service", "MainPID") == client_pid != "0"
+    assert machine.show("geth.service", "UnitFileState") == "enabled"
+    expected = {
+        "home/chain/signed": "9\n",
+        "srv/geth/jwt": jwt,
+        "srv/geth/geth/chain.json": later,
+        "opt/evnode-libs/libc": "library",
+        "opt/proxy/proxy": "sidecar",
+        "opt/proxy/token": "mounted",
+    }
+    assert {name: (machine.root / name).read_text() for name in expected} == expected

@@ -27,7 +27,7 @@ def test_an_environment_file_cannot_choose_the_peer_flags(tmp_path, monkeypatch)
     }
     account = NOBODY._replace(uid=os.getuid(), gid=os.getgid())
     monkeypatch.setattr(execution_unit.client_unit, "read_unit", lambda _unit: (raw, ""))
-    monkeypatch.setattr(execution_unit.discovery, "rights_of", lambda _facts: account)
+    monkeypatch.setattr(execution_unit.unit_command, "rights_of", lambda _facts: account)
     member = SimpleNamespace(unit="chain", state_dir=str(tmp_path), unit_dir=str(tmp_path))
     (tmp_path / "client.service").write_text(ADOPTED_CLIENT_MARK)
     path.write_text("GOGC=50\n")

@@ -14,8 +14,8 @@ from subprocess import PIPE
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import listeners
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import Proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import listeners
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.client_proxy import Proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.procfs import listening_sockets_of
 
 

@@ -35,11 +35,11 @@ def client(kind, flags, data_dir="/data", *, is_managed=True):
     ],
 )
 def test_a_managed_geth_gets_the_flags_that_the_operator_is_asked_for(flags, added):
-    built = peer_flags.build_flags(client("geth", flags), ENODES, MEMBERS, is_trusted_only=False)
+    built = peer_flags.build_flags(client("geth", flags), ENODES, MEMBERS, MEMBERS[1], is_trusted_only=False)
     assert built == ["--config=/data/evnode-peers.toml", *added]
-    assert peer_flags.find_advice(client("geth", flags), MEMBERS) is None
+    assert peer_flags.find_advice(client("geth", flags), MEMBERS, MEMBERS[1]) is None
     for unchanged in (client("geth", flags, is_managed=False), client("geth", {**flags, "config": "own.toml"})):
-        assert peer_flags.find_advice(unchanged, MEMBERS) == (
+        assert peer_flags.find_advice(unchanged, MEMBERS, MEMBERS[1]) == (
             f"set {' '.join(added)} in client.service" if added else None
         )
 
@@ -50,8 +50,31 @@ def test_a_managed_geth_gets_the_flags_that_the_operator_is_asked_for(flags, add
 )
 def test_reth_is_as_closed_as_the_sequencers_and_gets_no_flag_twice(tmp_path, flags, settings, added):
     (tmp_path / "reth.toml").write_text(settings)
-    built = peer_flags.build_flags(client("reth", flags, tmp_path), ENODES, MEMBERS, is_trusted_only=True)
+    built = peer_flags.build_flags(client("reth", flags, tmp_path), ENODES, MEMBERS, MEMBERS[0], is_trusted_only=True)
     assert built == [f"--trusted-peers={','.join(ENODES)}", *added]
+
+
+@pytest.mark.parametrize(
+    ("flags", "address", "added", "advice"),
+    [
+        ({}, "10.0.0.1", [], None),
+        ({}, "fd00::2", ["--addr=::"], "set --addr=::"),
+        ({"addr": "::"}, "fd00::2", [], None),
+        ({"addr": "::"}, "10.0.0.1", [], None),
+        ({"addr": "fd00:0::2"}, "fd00::2", [], None),
+        ({"addr": "0.0.0.0"}, "fd00::2", [], "set --addr=::"),
+        ({"addr": "127.0.0.1"}, "10.0.0.1", [], "set --addr=0.0.0.0"),
+        ({"net-if.experimental": "eth0"}, "10.0.0.1", [], None),
+        ({"net-if.experimental": "eth0"}, "fd00::2", [], "set --addr=:: and remove --net-if.experimental"),
+        ({"netrestrict": "10.0.0.0/8,fd00::/8"}, "fd00::2", [], "set --addr=::"),
+    ],
+)
+def test_reth_listens_where_the_other_members_dial(tmp_path, flags, address, added, advice):
+    managed, own = (client("reth", flags, tmp_path, is_managed=is_managed) for is_managed in (True, False))
+    assert peer_flags.build_flags(managed, ENODES, MEMBERS, address, is_trusted_only=False)[1:] == added
+    expected = advice and f"{advice} in client.service"
+    assert peer_flags.find_advice(own, MEMBERS, address) == expected
+    assert peer_flags.find_advice(managed, MEMBERS, address) == (None if added else expected)
 
 
 def test_the_engine_api_is_never_a_client_port():

@@ -12,7 +12,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients import nftables_service, proxy, proxy_host
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._clients.execution_unit import ExecutionUnit
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import systemd
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
@@ -60,6 +60,7 @@ def test_an_address_cannot_add_lines_to_the_configuration(units):
     member = SimpleNamespace(unit="node", me={"address": "10.87.0.11"}, profile={"execution": None})
     spec = {"ports": [], "relays": {}, "is_peered": False, "watch_port": 9310, "members": {"a": "10.87.0.11\n stats"}}
     host = {"ports": [], "local": {"can_route": True}, "relay": {"port": 9311}}
+    host["recorded"] = proxy_host.select_recorded(None)
     with pytest.raises(HaError, match="is not an IP address"):
         proxy.describe(member, spec, host)
 

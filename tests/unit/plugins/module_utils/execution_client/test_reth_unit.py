@@ -6,6 +6,8 @@
 
 from __future__ import annotations
 
+import os
+
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._execution_client import reth_unit
@@ -23,15 +25,26 @@ def units(monkeypatch: pytest.MonkeyPatch) -> None:
         return url
 
     monkeypatch.setattr(reth_unit, "find_unit", find_unit)
-    monkeypatch.setattr(reth_unit, "read_unit", lambda unit: ({"binary": BINARIES[unit], "arguments": ARGUMENTS}, ""))
+    raw = {"arguments": ARGUMENTS, "account": {"uid": os.geteuid(), "gid": os.getegid(), "groups": []}}
+    monkeypatch.setattr(reth_unit, "read_unit", lambda unit: ({**raw, "binary": BINARIES[unit]}, ""))
 
 
 @pytest.mark.parametrize(("named", "listening"), [("", "ev-reth"), ("ev-reth", "proxy")])
 def test_only_the_checked_flags_leave_the_host(named: str, listening: str) -> None:
     flags = {"engine.persistence-threshold": "0"}
-    assert reth_unit.read_reth(named, listening) == {"unit": "ev-reth", "is_managed": False, "flags": flags}
+    assert reth_unit.read_reth(named, listening) == {"unit": "ev-reth", "flags": flags, "can_rebuild_block": False}
 
 
 @pytest.mark.parametrize("listening", ["geth", "proxy", "a container"])
 def test_anything_else_is_no_reth(listening: str) -> None:
     assert reth_unit.read_reth("", listening) is None
+
+
+@pytest.mark.parametrize(
+    ("content", "expected"),
+    [(b"\0http" + reth_unit.REBUILD_BLOCK_FLAG.encode() + b"ws", True), (b"\0engine.other", False), (b"", False)],
+)
+def test_the_binary_tells_whether_it_has_the_flag(tmp_path, monkeypatch, content: bytes, expected: bool) -> None:
+    (tmp_path / "ev-reth").write_bytes(content)
+    monkeypatch.setitem(BINARIES, "ev-reth", str(tmp_path / "ev-reth"))
+    assert reth_unit.read_reth("ev-reth", "")["can_rebuild_block"] is expected

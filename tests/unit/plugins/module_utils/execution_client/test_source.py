@@ -63,6 +63,7 @@ def read(
     *,
     named: str = "geth",
     contents: bool = True,
+    for_backup: bool = False,
     **properties: t.Any,
 ) -> client_source.Source:
     """Read the client of a unit with these arguments, in which ~ stands for the directory."""
@@ -79,7 +80,9 @@ def read(
 
     (directory / "proc").mkdir(exist_ok=True)
     host = discovery.Host(run=run, proc=str(directory / "proc"), etc_systemd=str(directory))
-    return client_source.read(named, "http://a", "http://b:8551", "10.0.0.1", contents=contents, host=host)
+    return client_source.read(
+        named, "http://a", "http://b:8551", "10.0.0.1", contents=contents, host=host, for_backup=for_backup
+    )
 
 
 def test_files_of_the_command_line_are_read(directory: Path) -> None:
@@ -291,10 +294,24 @@ def test_a_light_chain_file_cannot_initialize_a_new_client(directory: Path) -> N
         read(directory, "node --datadir ~/data --authrpc.jwtsecret=~/jwt.hex --chain light:~/a.json", "ev-reth")
 
 
+def test_a_backup_takes_a_stopped_client_with_a_light_file(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_arguments: object) -> None:
+        raise client_source.ExecutionError("connection refused")
+
+    monkeypatch.setattr(Answers, "block", refuse)
+    (directory / "a.json").write_text("{}")
+    line = "node --datadir ~/data --authrpc.jwtsecret=~/jwt.hex --chain=light:~/a.json"
+    source = read(directory, line, "ev-reth", for_backup=True)
+    assert source.arguments[-1] == f"light:{source.files[1].path}" == f"light:{directory}/a.json"
+    assert (source.genesis_hash, source.chain_id) == (None, None)
+    with pytest.raises(HaError, match="connection refused"):
+        read(directory, line.replace("light:", ""), "ev-reth")
+
+
 def test_a_genesis_may_be_larger_than_a_secret(directory: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (directory / "spec.json").write_bytes(bytes(5 << 20))
     line = "node --datadir ~/data --authrpc.jwtsecret=~/jwt.hex --chain ~/spec.json"
     assert len(base64.b64decode(read(directory, line, "ev-reth").files[1].content)) == 5 << 20
-    monkeypatch.setattr(client_source, "_MAX_GENESIS_BYTES", 1 << 20)
+    monkeypatch.setattr(client_source, "MAX_GENESIS_BYTES", 1 << 20)
     with pytest.raises(HaError, match=r"larger than 1 MiB.*manually"):
         read(directory, line, "ev-reth")

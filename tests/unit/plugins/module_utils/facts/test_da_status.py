@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import access as da_monitor
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da.da_config import read_da_settings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import da
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.da_config import read_da_settings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_progress import read_progress
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient, RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair import access as da_monitor
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from tests.unit.plugins.conftest import FakeClock
@@ -75,10 +75,12 @@ def test_only_the_section_da_is_read(tmp_path: Path) -> None:
     assert read_da_settings("chain", write_yaml(tmp_path, text))[:2] == ("http://da:1", "")
 
 
-@pytest.mark.parametrize("text", ["", "da:\n  auth_token: 'a-secret'\n", 'da:\n  auth_token: "a-secret\n'])
-def test_a_file_in_another_format_is_an_error_that_does_not_quote_it(tmp_path: Path, text: str) -> None:
-    with pytest.raises(HaError) as raised:
-        read_da_settings("chain", write_yaml(tmp_path, text))
+@pytest.mark.parametrize("text", ["", '{"da": {"da.auth_token": "a-secret"', '{"da": "a-secret"}'])
+def test_a_damaged_record_is_an_error_that_does_not_quote_it(tmp_path: Path, text: str) -> None:
+    directory = write_yaml(tmp_path, "")
+    (tmp_path / "chain/raft/node.json").write_text(text)
+    with pytest.raises(HaError, match="damaged") as raised:
+        read_da_settings("chain", directory)
     assert "a-secret" not in raised.value.message
 
 

@@ -16,13 +16,13 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery, node_answer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import crash_loop
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import mode as _mode
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_user, unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import NOBODY, Account
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RETURNS_LATE
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import DELAY_COMMAND_NAME
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.conftest import CHAIN_USER, USER, systemd_reply, write_process, write_script
 
@@ -175,7 +175,7 @@ def test_home_resolution(fake: FakeHost) -> None:
 def test_only_the_operators_commands_count_toward_the_start_time(fake: FakeHost) -> None:
     """These seconds are part of the announced downtime."""
     prepare = ["/bin/prepare", ["/bin/prepare"], False, 0, 1_000_000, 0, 3_500_000, 1, 1, 0]
-    delay = ["/bin/sh", ["/bin/sh", "-c", "", "chain.service", RETURNS_LATE], False, 0, 0, 0, 25_000_000, 2, 1, 0]
+    delay = ["/bin/sh", ["/bin/sh", "-c", "", DELAY_COMMAND_NAME, "chain.service"], False, 0, 0, 0, 25_000_000, 2, 1, 0]
     crashed = ["/bin/sh", crash_loop.delay_command("chain", "/current"), False, 0, 0, 0, 30_000_000, 3, 1, 0]
     fake.unit("/opt/node", "start", "--home", str(fake.home), ExecStartPre=[prepare, crashed, delay])
     assert fake.read()["unit_settings"]["start_s"] == 2.5
@@ -424,9 +424,9 @@ def test_the_probe_waits_a_while_for_a_new_block(
     ages: list[t.Any], height: int | None, age_s: float | None, reason: str | None, waited_s: float,
 ) -> None:  # fmt: skip
     monkeypatch.setattr(time, "time", lambda: 1_000_000.0)
-    monkeypatch.setattr(discovery, "NodeClient", lambda *_args, **_kwargs: Node(*ages))
+    monkeypatch.setattr(node_answer, "NodeClient", lambda *_args, **_kwargs: Node(*ages))
     question = {"rpc_address": "127.0.0.1:7331", "timeout_s": 5, "stale_s": 10}
-    found = discovery._query_node(question, fake_clock)
+    found = node_answer.query_node(question, fake_clock)
     assert (found["height"], found["age_s"], found["reason"]) == (height, age_s, reason)
     assert (found["hash"], found["interval_s"]) == (("h20", 1.5) if height else (None, None))
     assert fake_clock.now == pytest.approx(waited_s)
@@ -436,8 +436,8 @@ def test_the_probe_waits_a_while_for_a_new_block(
 def test_block_size_is_the_mean_of_the_recent_blocks_that_are_not_pruned(
     monkeypatch: pytest.MonkeyPatch, fake_clock: t.Any, pruned_height: int | None, block_bytes: int
 ) -> None:
-    monkeypatch.setattr(discovery, "NodeClient", lambda *_args, **_kwargs: Node(0.5, pruned_height=pruned_height))
-    found = discovery._query_node({"rpc_address": "127.0.0.1:7331", "timeout_s": 5}, fake_clock)
+    monkeypatch.setattr(node_answer, "NodeClient", lambda *_args, **_kwargs: Node(0.5, pruned_height=pruned_height))
+    found = node_answer.query_node({"rpc_address": "127.0.0.1:7331", "timeout_s": 5}, fake_clock)
     assert (found["pruned_height"], found["block_bytes"], found["reason"]) == (pruned_height, block_bytes, None)
 
 

@@ -4,6 +4,7 @@
 
 from __future__ import annotations
 
+import ctypes
 import hashlib
 import json
 import os
@@ -107,13 +108,6 @@ def test_automatic_upgrade_timers(commands, tmp_path, monkeypatch):
     assert _host.find_auto_upgrades(commands) == ["dnf5-automatic.timer"]
     (tmp_path / "unattended-upgrade").touch(0o755)
     assert _host.find_auto_upgrades(commands) == ["apt-daily-upgrade.timer", "dnf5-automatic.timer"]
-
-
-def test_a_python_without_in_memory_files(monkeypatch):
-    monkeypatch.setattr(os, "memfd_create", print, raising=False)
-    assert "os.memfd_create" not in _host.find_missing_python_features()
-    monkeypatch.delattr(os, "memfd_create")
-    assert "os.memfd_create" in _host.find_missing_python_features()
 
 
 def test_systemd_version(commands):
@@ -229,7 +223,7 @@ def test_clock_synchronization(monkeypatch, error_us, synchronized):
         timex[3] = error_us or 0
         return 0 if error_us else -1
 
-    monkeypatch.setattr(_host.ctypes, "CDLL", lambda *_args, **_kwargs: SimpleNamespace(adjtimex=adjtimex))
+    monkeypatch.setattr(ctypes, "CDLL", lambda *_args, **_kwargs: SimpleNamespace(adjtimex=adjtimex))
     assert _host.is_clock_synchronized() is synchronized
 
 

@@ -112,6 +112,20 @@ def test_states_of_ports(open_port):
     assert "no..name cannot be resolved" in reasons["unknown"] and "no answer within 0.05 s" in reasons["silent"]
 
 
+def test_a_port_that_resets_right_after_the_handshake_is_open(monkeypatch):
+    """The proxy does that to a host that is not a member yet. On a busy host, the reset arrives within connect()."""
+
+    class LateSocket(socket.socket):
+        def connect(self, address):
+            super().connect(address)
+            raise ConnectionResetError(104, "Connection reset by peer")
+
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        monkeypatch.setattr(socket, "socket", LateSocket)
+        (found,) = _port.connect([_port.Target("node-1", *server.getsockname())], timeout=60)
+    assert (found["state"], found["reason"], found["source"]) == ("open", None, "127.0.0.1")
+
+
 def test_listening_waits_until_the_ports_are_open(commands, fake_clock):
     with socket.socket() as listener:
         listener.bind(("127.0.0.1", 0))

@@ -14,8 +14,17 @@ from pathlib import Path
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import protections
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.host import find_store_problem
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state, store
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.unit_needs import UnitNeeds
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.node_settings import NodeSettings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import store_link
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._records.node import (
+    RAFT_STATE,
+    RaftState,
+    node_record,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import immutable
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import ProcessError, Result
 
@@ -31,9 +40,12 @@ class Host:
         (root / "state" / "node").mkdir(parents=True)
         self.rules = root / "etc" / "node" / "raft-port.nft"
         self.rules.touch()
+        RAFT_STATE.write(str(self.rules.parent), RaftState(True, 60, False, 1))
+        node_record("raft").write(str(self.rules.parent), NodeSettings.select({}))
         self.member = types.SimpleNamespace(
             name="node-1", unit="node", service="node.service", config_dir=str(root / "etc"),
-            state_dir=str(root / "state"), profile={"db_path": str(self.data), "home": str(self.data.parent)},
+            unit_dir=str(root), state_dir=str(root / "state"), state=str(root / "state" / "node"),
+            profile={"db_path": str(self.data), "home": str(self.data.parent)},
         )  # fmt: skip
         self.tools, self.nft = {"nft", "ss"}, Result(0, "reject with tcp reset", "")
         self.restricts_accounts = True
@@ -44,7 +56,14 @@ class Host:
         monkeypatch.setattr(protections, "can_destroy_sockets", lambda _run: self.destroys)
         monkeypatch.setattr(store_link, "service_account", lambda *_a, **_k: Account(os.geteuid(), os.getegid()))
         monkeypatch.setattr(store_link, "data_in_home", lambda *_arguments: [])
-        monkeypatch.setattr(store_link, "_start_commands", lambda *_arguments: self.start_commands)
+        monkeypatch.setattr(store_link, "read_unit_needs", lambda *_arguments: UnitNeeds(self.start_commands))
+        # The attribute itself is tested with the store directory.
+        self.may_protect, self.is_protected = True, False
+        monkeypatch.setattr(immutable, "may_set", lambda: self.may_protect)
+        monkeypatch.setattr(immutable, "is_supported", lambda _directory: True)
+        monkeypatch.setattr(immutable, "is_set", lambda path: self.is_protected and os.path.exists(path))
+        monkeypatch.setattr(immutable, "change", lambda *_a, is_immutable: setattr(self, "is_protected", is_immutable))
+        (self.data / "db").mkdir()
 
     def run(self, argv, **_options):
         if argv[0] == "nft" and "nft" not in self.tools:
@@ -82,7 +101,7 @@ def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Host:
         (lambda host: host.services.update({"evnode-watch-node.service": "failed"}), "watch", "service is failed"),
         (lambda host: host.tools.remove("ss"), "dead-connections", "dnf install iproute"),
         (lambda host: setattr(host, "destroys", False), "dead-connections", "CONFIG_INET_DIAG_DESTROY"),
-        (lambda host: host.data.unlink(), "store-link", "not installed"),
+        (lambda host: store_link.unlink_store(host.member), "store-link", "not installed"),
         (lambda host: store_link._store(host.member).close(["raft"]), "store-link", "sequencer_ha.restart"),
     ],
 )
@@ -91,6 +110,23 @@ def test_each_missing_protection_has_its_remedy(host: Host, damage, protection: 
     assert host.missing() == {}
     damage(host)
     assert list(host.missing()) == [protection] and text in host.missing()[protection]
+
+
+@pytest.mark.parametrize(
+    ("drain", "node", "reason"),
+    [
+        ("LoadState=not-found ActiveState=inactive", "ActiveState=active", "is not installed"),
+        ("ActiveState=inactive UnitFileState=enabled", "ActiveState=active", "is inactive"),
+        ("ActiveState=inactive UnitFileState=enabled", "ActiveState=failed", None),
+        ("ActiveState=inactive UnitFileState=enabled", "ActiveState=active Job=7", None),
+        ("ActiveState=inactive UnitFileState=enabled Job=8", "ActiveState=active", None),
+        ("ActiveState=inactive UnitFileState=disabled", "ActiveState=active", None),
+    ],
+)
+def test_a_running_node_needs_the_drain_service(host: Host, drain: str, node: str, reason: str | None) -> None:
+    states, run = {"evnode-drain-node.service": drain, "node.service": node}, host.run
+    host.run = lambda argv: Result(0, states[argv[-1]].replace(" ", "\n"), "") if argv[-1] in states else run(argv)
+    assert host.missing().get("drain") == (reason and f"evnode-drain-node.service {reason}; {protections.RERUN}")
 
 
 def test_a_file_system_without_exchange_is_reported_until_it_is_upgraded(host: Host) -> None:
@@ -102,7 +138,7 @@ def test_a_file_system_without_exchange_is_reported_until_it_is_upgraded(host: H
         for changes, (warning,) in (host.link(), host.link()):
             assert changes == [] and "OpenZFS 2.2" in warning and "account" not in warning
     assert "OpenZFS 2.2" in host.missing()["store-link"]
-    assert sorted(os.listdir(host.data.parent)) == ["data", "data.store"]
+    assert sorted(os.listdir(host.data.parent)) == ["data", "data.member", "data.store"]
     assert host.link().changes and host.missing() == {}
     assert os.listdir(os.path.join(host.member.state_dir, "node")) == []
 
@@ -150,3 +186,91 @@ def test_a_leader_with_an_early_first_block_is_a_missing_protection(
     for name in (guard_state.EARLY_TERM, guard_state.PRODUCING_TERM):
         guard_state.publish_height(str(tmp_path), name, 3)
     assert "did not wait one block time" in host.missing()["guard-margin"]
+
+
+def test_a_sentinel_that_has_lost_its_attribute_is_reported_and_repaired(host: Host) -> None:
+    host.link()
+    host.is_protected = False
+    assert "unsafe-clean would delete" in host.missing()["store-link"]
+    assert host.link().changes and host.missing() == {} and host.link().changes == []
+
+
+def test_a_host_without_the_attribute_keeps_the_link_and_says_so(host: Host) -> None:
+    host.may_protect = False
+    assert host.link().warnings == [] and host.data.is_symlink() and host.link().changes == []
+    assert list(host.missing()) == ["backup-jobs"] and f"add {host.data}.store to" in host.missing()["backup-jobs"]
+
+
+def test_a_new_start_command_that_would_fail_gets_the_link_back(host: Host) -> None:
+    host.link()
+    host.start_commands = [["/bin/chown", "-R", "chain", "/srv"]]
+    assert host.link().changes and host.data.is_symlink() and not host.is_protected
+    assert "/bin/chown" in host.missing()["backup-jobs"]
+
+
+@pytest.mark.parametrize("has_own_path", [False, True])
+def test_a_stopped_member_is_not_locked_out_by_the_path_in_its_configuration(host: Host, has_own_path: bool) -> None:
+    directory = Path(host.member.config_dir, "node")
+    (directory / "raft").mkdir(exist_ok=True)
+    (directory / "raft/args.env").write_text("start" + f" --evnode.db_path={host.data}.member" * has_own_path)
+    (directory / "current").unlink(missing_ok=True)
+    (directory / "current").symlink_to("raft")
+    host.link()
+    assert ("store-link" in host.missing()) is not has_own_path
+    assert has_own_path or host.data.is_dir()
+
+
+def test_the_store_stays_while_a_configuration_has_its_old_path(host: Host) -> None:
+    arguments = Path(host.member.config_dir, "node", "follower", "args.env")
+    arguments.parent.mkdir(parents=True, exist_ok=True)
+    arguments.write_text(f"--evnode.db_path={host.data}.store")
+    host.link()
+    assert host.data.is_symlink() and "sequencer_ha.repair" in host.missing()["backup-jobs"]
+    arguments.write_text(f"--evnode.db_path={host.data}.member")
+    assert host.link().changes and host.missing() == {} and not os.path.lexists(f"{host.data}.store")
+
+
+@pytest.mark.parametrize("is_replaced", [False, True])
+def test_a_database_that_has_lost_its_link_is_reported_and_linked_again(host: Host, is_replaced: bool) -> None:
+    host.link()
+    link, mode = host.data / "db", Path(host.member.config_dir, "node", "current")
+    mode.unlink(missing_ok=True)
+    mode.symlink_to("raft")
+    link.unlink()
+    if is_replaced:
+        link.mkdir()
+        (link / "old").touch()
+    paths = (str(host.data),)
+    assert "is not the link any more" in host.missing()["store-link"] and "does not lead to" in find_store_problem(
+        paths
+    )
+    assert host.link().changes and host.missing() == {} and find_store_problem(paths) == ""
+    assert link.is_symlink() and Path(f"{host.data}.replaced-db/old").exists() is is_replaced
+
+
+def test_a_store_that_the_operator_has_moved_to_another_disk_stays_the_members(host: Host, tmp_path: Path) -> None:
+    host.link()
+    (host.data / "cluster").rename(tmp_path / "disk")
+    (host.data / "cluster").symlink_to(tmp_path / "disk")
+    assert host.link().changes == [] and Path(f"{host.data}.member/db").is_dir()
+    assert f"is a link to {tmp_path}/disk" in host.missing()["backup-jobs"]
+
+
+def test_a_store_behind_the_operators_link_is_found_after_the_swap(host: Host, tmp_path: Path) -> None:
+    host.data.rename(tmp_path / "disk")
+    host.data.symlink_to(tmp_path / "disk")
+    host.link()
+    assert os.path.samefile(store.locate(str(host.data)), tmp_path / "disk")
+    assert "your own link" in host.missing()["backup-jobs"]
+
+
+def test_a_secret_inside_the_store_stays_readable(host: Host) -> None:
+    host.member.profile["passphrase_file"] = f"{host.data}/passphrase"
+    assert "inside the block store" in host.link().warnings[0] and not host.data.joinpath("cluster").exists()
+
+
+@pytest.mark.parametrize("name", ["node.json", "raft-state.json"])
+def test_a_damaged_record_of_the_node_is_reported(host: Host, name: str) -> None:
+    host.link()
+    Path(host.member.config_dir, "node", "raft", name).write_text("{")
+    assert list(host.missing()) == ["records"] and f"{name} is missing or damaged" in host.missing()["records"]

@@ -29,6 +29,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.conftest import systemd_reply
+from tests.unit.plugins.module_utils.started_process import start_process
 
 STORE = "/evnode.v1.StoreService/"
 BLOCK_QUESTION = {"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "params": ["latest", False]}
@@ -401,7 +402,7 @@ def test_the_client_url_comes_from_the_unit_not_from_the_process(recorded_node):
     client.put("POST", "/", BLOCK_QUESTION, {"status": 200, "body": '{"result": {"number": "0x7", "hash": "0xab"}}'})
     argv = ["evm", "start", f"--evm.eth-url=http://node:pw@{client.address}"]
     forged = ["sh", "-c", "read x", "start", f"--evm.eth-url=http://{named_by_the_account.address}"]
-    with subprocess.Popen(forged, stdin=subprocess.PIPE) as process:
+    with start_process(forged, stdin=subprocess.PIPE) as process:
         unit = {"MainPID": process.pid, "ExecStart": [["/usr/bin/evm", argv, False]]}
 
         def run(argv: t.Any, **_kwargs: t.Any) -> Result:
@@ -449,3 +450,12 @@ def test_a_full_node_on_the_host_is_not_taken_for_the_sequencers_container(
     monkeypatch.setattr(_status.strays, "find", lambda *_arguments, **_options: [sequencer])
     found = _status.find_addresses(_status.StatusQuery(unit="chain"), run=commands)
     assert found.rpc_address == (node.address if is_found else "")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root can enter a network namespace")
+def test_a_container_without_a_published_port_is_queried_in_its_network(recorded_node, commands, monkeypatch):
+    recorded_node("raft")
+    commands.answer(["systemctl", "show"], "MainPID=0\n")
+    sequencer = {"pid": os.getpid(), "origin": {"container": {"network_mode": "evstack_shared"}}}
+    monkeypatch.setattr(_status.strays, "find", lambda *_arguments, **_options: [sequencer])
+    assert _status.collect(_status.StatusQuery(unit="chain", only_the_node=True), run=commands)["height"]

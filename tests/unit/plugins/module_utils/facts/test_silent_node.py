@@ -6,10 +6,12 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import client_path, status
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.proxy_probe import LeaderChecks
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.proxy_probe import LeaderChecks
 
 
 @pytest.mark.parametrize(
@@ -45,12 +47,12 @@ def test_the_proxy_is_queried_again_only_for_a_new_leader(monkeypatch, leaders, 
 
     def query_proxy(_unit, _proxy):
         asked.append(True)
-        return {"error": None, "leaders": leaders if len(asked) > 1 else []}
+        return {"error": None, "is_outdated": False, "leaders": leaders if len(asked) > 1 else []}
 
     monkeypatch.setattr(client_path, "_LEADER_TIMEOUT_S", 0.1)
     monkeypatch.setattr(client_path, "query_proxy", query_proxy)
     monkeypatch.setattr(client_path, "read_leader_checks", lambda _unit, _proxy: LeaderChecks(leaders, []))
     monkeypatch.setattr(client_path.listeners, "list_moved_ports", lambda _proxy: [])
     monkeypatch.setattr(client_path, "are_rules_loaded", lambda _unit, _run: False)
-    assert client_path._read_enabled_proxy("chain", None, None)["leaders"] == leaders
+    assert client_path._read_enabled_proxy("chain", SimpleNamespace(rpc_port=None), None)["leaders"] == leaders
     assert len(asked) == queries

@@ -12,9 +12,9 @@ from pathlib import Path
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._election.successor import Successors
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard import leader_check, log_reader, node_queries
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._guard.config import GuardConfig
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.successor import Successors
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from tests.unit.plugins.conftest import FakeClock
 from tests.unit.plugins.module_utils.raft_log import block, entry, log_of, write_vote

@@ -23,8 +23,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_sto
 OWN_TERM = 4
 
 
-@pytest.fixture(params=["current unit", "unit of 0b49b61"])
-def is_allowed(request, tmp_path, monkeypatch):
+@pytest.fixture
+def is_allowed(tmp_path, monkeypatch):
     """Return whether the unit may start. ``leaders`` has the leader and the term that each other member knows."""
 
     def call(is_requested=True, log=None, **leaders):
@@ -49,13 +49,9 @@ def is_allowed(request, tmp_path, monkeypatch):
         monkeypatch.setattr(early_start, "has_leader", has_leader)
         monkeypatch.setattr(early_start, "has_no_leader", lambda address, _member, **_options: member(address)[0] == "")
         directory = Path(tempfile.mkdtemp(dir=tmp_path))
-        is_legacy = request.param != "current unit"
-        path = directory / ("start" if is_legacy else START_REQUESTED)
         if is_requested:
-            path.write_text("may it start\n" if is_legacy else "")
+            (directory / START_REQUESTED).touch()
         early_start.poll(GuardConfig("a", "", "", "", ["b", "c"], 1.0, str(directory)))
-        if is_legacy:
-            return path.exists() and path.read_text() == "another member leads\n"
         return (directory / START_ALLOWED).exists()
 
     return call

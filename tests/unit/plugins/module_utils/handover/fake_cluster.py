@@ -279,7 +279,8 @@ class Fleet:
             program = self.programs[name] = Handover(settings)
             program.machine = Machine(settings, journal=program.journal, run=node, client=node)
             for work, release in self.held.get(name, {}).items():
-                setattr(program.machine, work, _held(getattr(program.machine, work), release))
+                owner = program.machine.freezer if work == "freeze" else program.machine
+                setattr(owner, work, _held(getattr(owner, work), release))
             try:
                 await program.serve(_files.read_bytes(os.path.join(settings.folder, "key")))
                 remove_handover(settings, run=node)
@@ -336,8 +337,8 @@ class Fleet:
 def _finish(program):
     """Wait for the work of a killed service. Its threads continue here, whereas those of a real process would die."""
     program.runtime._work.shutdown(cancel_futures=True)
-    if program.machine._stopping:
-        program.machine._stopping.result()
+    if program.machine.freezer.stopping:
+        program.machine.freezer.stopping.result()
 
 
 def _held(work, release):

@@ -42,6 +42,20 @@ def test_member_records_the_first_block_on_top_of_the_last_one(cluster):
     assert found["block_time_ns"] == {height: height * 10**9 for height in range(12, 22)}
 
 
+@pytest.mark.parametrize(
+    ("lazy", "is_leader", "is_opened"), [(True, True, True), (True, False, False), (False, True, False)]
+)
+def test_only_a_lazy_leader_gets_clients_before_its_first_block(cluster, monkeypatch, lazy, is_leader, is_opened):
+    node = cluster[0]
+    node.chain.advance = lambda: None
+    for other in cluster:
+        other.height = 20
+    monkeypatch.setattr(node, "raft_node", lambda: {"is_leader": is_leader})
+    node.settings = dataclasses.replace(node.settings, lazy=lazy, intake_ports=(9090,))
+    assert not watch(node)["healthy"]
+    assert (f"nft delete table inet {node.settings.table}" in node.commands) is is_opened
+
+
 def test_member_records_the_hash_of_the_first_block_its_role_and_its_port(cluster):
     node = cluster[1]
     node.chain.advance = lambda: None
@@ -107,7 +121,7 @@ def test_only_the_first_leader_is_restarted(cluster):
     for node in cluster:
         node.stop()
     host = machine(cluster[1].settings, cluster[1])
-    host.keep_leading = lambda: pytest.fail("a follower must not trigger an election")
+    host.first_leader.keep_leading = lambda: pytest.fail("a follower must not trigger an election")
     assert not after.watch(host, "committed", 20, "h20")["healthy"]
 
 

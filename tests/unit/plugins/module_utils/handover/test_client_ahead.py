@@ -14,7 +14,11 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import client_ahead, host, launch
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import (
+    client_ahead,
+    host,
+    launch,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import (
     Committed,
     Reached,
@@ -191,7 +195,7 @@ def test_an_aborted_cutover_does_not_unwind_beside_a_sequencer_that_may_still_ru
     n, digest = env.freeze()
     client.node, client.head = env.node, n + 1
     env.host.reach(n, digest, NOT_CANCELLED)
-    monkeypatch.setattr(env.host, "_verify_stop", lambda: "it did not stop")
+    monkeypatch.setattr(env.host.freezer, "verify_stop", lambda: "it did not stop")
     env.host.back()
     assert not client.unwound
 

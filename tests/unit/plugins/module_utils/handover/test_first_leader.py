@@ -12,7 +12,8 @@ import types
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import host
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import election
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import first_leader as _first_leader
 from tests.unit.plugins.module_utils.handover.fake_cluster import Chain, Node, machine, member
 
 
@@ -23,16 +24,14 @@ class FirstLeader:
         settings = member(directory)
         self.node, self.asked = Node(Chain(), settings), []
         self.machine = machine(settings, self.node)
-        monkeypatch.setattr(host, "newest_block", lambda *_where: proposed)
-        monkeypatch.setattr(host.election, "most_advanced", lambda others: max(others))
-        monkeypatch.setattr(
-            host.election, "lead", lambda own, others, again: self.asked.append((own[0], again)) or again
-        )
+        monkeypatch.setattr(_first_leader, "newest_block", lambda *_where: proposed)
+        monkeypatch.setattr(election, "most_advanced", lambda others: max(others))
+        monkeypatch.setattr(election, "lead", lambda own, others, again: self.asked.append((own[0], again)) or again)
         monkeypatch.setattr(threading, "Thread", lambda *, target, daemon: types.SimpleNamespace(start=target))
         with subprocess.Popen(["sleep", "600"]) as process:
             self.node.pid = process.pid
             for _poll in range(3):
-                self.machine.keep_leading()
+                self.machine.first_leader.keep_leading()
             assert (self.restarts, self.asked) == (0, []), "while it runs"
             process.kill()
 
@@ -49,7 +48,7 @@ def first_leader(tmp_path, monkeypatch):
 def test_leader_that_sent_no_block_is_restarted_up_to_three_times(first_leader):
     leader = first_leader(proposed=0)
     for _poll in range(10):
-        leader.machine.keep_leading()
+        leader.machine.first_leader.keep_leading()
     assert leader.restarts == 3
     assert "stood" in leader.machine.marks
     assert leader.asked == [("127.0.0.1", True)] * 3
@@ -59,6 +58,6 @@ def test_leader_that_sent_a_block_stays_stopped_and_another_member_leads(first_l
     """Its store may lack that block, and it would sign a second one at this height."""
     leader = first_leader(proposed=21)
     for _poll in range(10):
-        leader.machine.keep_leading()
+        leader.machine.first_leader.keep_leading()
     assert leader.restarts == 0
     assert leader.asked == [("127.0.0.3", True)]

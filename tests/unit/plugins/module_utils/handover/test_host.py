@@ -13,7 +13,6 @@ import json
 import os
 import shutil
 import socket
-import subprocess
 import threading
 import time
 import types
@@ -21,7 +20,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import host, record
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import host, intake, record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import (
     Begin,
     Committed,
@@ -48,6 +47,7 @@ from tests.unit.plugins.module_utils.handover.fake_cluster import (
     mode_of,
 )
 from tests.unit.plugins.module_utils.raft_log import entry, log_of
+from tests.unit.plugins.module_utils.started_process import start_process
 
 NOT_CANCELLED = threading.Event()
 
@@ -75,9 +75,9 @@ class Scene:
 
     def freeze(self):
         """Stop and fence the single sequencer, so that the commit is the next step."""
-        frozen = self.host.freeze(NOT_CANCELLED)
+        frozen = self.host.freezer.freeze(NOT_CANCELLED)
         assert isinstance(frozen, Frozen), frozen
-        self.host._stopping.result(TIMEOUT_S)
+        self.host.freezer.stopping.result(TIMEOUT_S)
         return frozen.n, f"h{frozen.n}"
 
     def leave(self):
@@ -109,7 +109,7 @@ def missing_file(env):
 
 def incomplete_copy(env):
     with open(os.path.join(env.settings.state, ".copying"), "w", encoding="utf-8") as marker:
-        marker.write('{"/srv/reth": {"phase": "warm", "from": "10.0.0.1"}}')
+        marker.write('["/srv/reth"]')
 
 
 def other_raft_log(env):
@@ -173,11 +173,11 @@ def test_sequencer_host_that_runs_as_a_full_node_cannot_start_a_cutover(scene):
 
 def test_intake_stays_closed_until_accepted_transactions_are_in_blocks(scene):
     env = scene(intake_ports=(9090,), scrape_interval=0.1)
-    env.host.settings = dataclasses.replace(
+    env.host.intake.settings = dataclasses.replace(
         env.settings, block_time=TIMEOUT_S
     )  # the block time bounds the wait for a block
     before = env.node.state()["height"]
-    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
+    assert env.host.intake.close(NOT_CANCELLED) == IntakeClosed()
     assert env.node.state()["height"] >= before + 4, "two blocks of the scrape, two after it"
     [rules] = [text for text in env.node.commands if text.startswith("nft -f")]
     assert "tcp dport { 9090 } reject with tcp reset" in rules
@@ -185,12 +185,12 @@ def test_intake_stays_closed_until_accepted_transactions_are_in_blocks(scene):
     assert env.node.commands.count(f"nft delete table inet {env.settings.table}") == 1
 
 
-@pytest.mark.parametrize(("name", "wait_s"), [("node-1", host.NOTICE_S), ("node-2", 0)])
+@pytest.mark.parametrize(("name", "wait_s"), [("node-1", intake.NOTICE_S), ("node-2", 0)])
 def test_filter_polls_are_held_although_the_ports_stay_open(scene, monkeypatch, name, wait_s):
     env, calls = scene(name, "single", holds_filter_polls=True), mock.Mock()
-    monkeypatch.setattr(host, "set_drained", calls.mark)
+    monkeypatch.setattr(intake, "set_drained", calls.mark)
     assert env.settings.plan.intake
-    assert env.host.close_intake(calls) == IntakeClosed()
+    assert env.host.intake.close(calls) == IntakeClosed()
     assert calls.mock_calls == [mock.call.mark(env.settings.unit, is_on=True), mock.call.wait(wait_s)]
     assert env.host.back() == Returned()
     assert calls.mark.call_args == mock.call(env.settings.unit, is_on=False)
@@ -199,9 +199,9 @@ def test_filter_polls_are_held_although_the_ports_stay_open(scene, monkeypatch, 
 
 def test_short_stall_of_a_fast_chain_does_not_abort_the_cutover(scene, monkeypatch):
     env, heights = scene(scrape_interval=0), [5, 5, 5, 5, 7]
-    monkeypatch.setattr(host, "boot_clock", lambda: 100.0 - len(heights))  # a second for each poll
-    monkeypatch.setattr(env.host, "head", lambda: heights.pop(0))
-    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
+    monkeypatch.setattr(intake, "boot_clock", lambda: 100.0 - len(heights))  # a second for each poll
+    monkeypatch.setattr(env.host.intake, "head", lambda: heights.pop(0))
+    assert env.host.intake.close(NOT_CANCELLED) == IntakeClosed()
 
 
 @pytest.mark.parametrize(("block_time", "blocks"), [(0.1, 30), (0.5, 6), (1, 3), (12, 3)])
@@ -212,23 +212,32 @@ def test_joiner_may_lag_by_three_blocks_or_three_seconds(tmp_path, block_time, b
 def test_intake_waits_for_two_blocks_after_the_last_scrape(scene, monkeypatch):
     env = scene(scrape_interval=0, block_time=1000, limits=Limits(freeze=10))
     heights = iter([5, 6, 7])
-    monkeypatch.setattr(env.host, "head", lambda: next(heights, 7))
-    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
+    monkeypatch.setattr(env.host.intake, "head", lambda: next(heights, 7))
+    assert env.host.intake.close(NOT_CANCELLED) == IntakeClosed()
 
 
 @pytest.mark.parametrize(
-    ("to", "lazy", "closed"), [("cluster", False, False), ("cluster", True, True), ("single", False, True)]
+    ("to", "lazy", "closed"), [("cluster", False, False), ("cluster", True, False), ("single", True, True)]
 )
-def test_chain_that_may_be_idle_needs_no_block_to_close_its_intake(scene, to, lazy, closed):
+def test_only_a_rollback_needs_no_block_to_close_its_intake(scene, to, lazy, closed):
     env = scene(to=to, lazy=lazy, scrape_interval=0, block_time=1000, limits=Limits(freeze=0.1))
-    assert (env.host.close_intake(NOT_CANCELLED) == IntakeClosed()) is closed
+    assert (env.host.intake.close(NOT_CANCELLED) == IntakeClosed()) is closed
+
+
+def test_lazy_sequencer_is_stopped_without_a_block_after_its_ports_were_closed(scene):
+    env = scene(lazy=True, intake_ports=(9090,), scrape_interval=0, limits=Limits(freeze=2))
+    advance = env.chain.advance
+    env.chain.advance = lambda: any(text.startswith("nft -f") for text in env.node.commands) or advance()
+    assert env.host.intake.close(NOT_CANCELLED) == IntakeClosed()
+    height = env.node.height
+    assert env.freeze()[0] == height
 
 
 @pytest.mark.parametrize("required", [True, False], ids=["named by the operator", "found by itself"])
 def test_failure_to_close_the_intake_is_an_error_only_for_configured_ports(scene, required):
     env = scene(intake_ports=(9090,), intake_required=required)
     env.node.fails.update({"nft -f": "no nft"})
-    closed = env.host.close_intake(NOT_CANCELLED)
+    closed = env.host.intake.close(NOT_CANCELLED)
     assert "no nft" in reason(closed) if required else closed == IntakeClosed()
 
 
@@ -261,23 +270,23 @@ def test_block_reported_during_the_stop_has_its_hash(scene):
         Node.stop(env.node)
 
     env.node.p2p_head, env.node.stop = p2p_head, stop
-    assert env.host.freeze(NOT_CANCELLED) == Frozen(env.node.height, f"h{env.node.height}")
+    assert env.host.freezer.freeze(NOT_CANCELLED) == Frozen(env.node.height, f"h{env.node.height}")
 
 
 def test_header_without_a_hash_is_not_recorded_and_a_stopped_node_has_no_head(scene):
     env, seen = scene(), {}
     env.node.p2p_head = lambda: {"height": 20, "hash": None}
-    assert env.host._p2p_head(seen) == 20
+    assert env.host.freezer._p2p_head(seen) == 20
     del env.node.p2p_head
     env.node.stop()
-    assert (env.host._p2p_head(seen), seen) == (0, {})
+    assert (env.host.freezer._p2p_head(seen), seen) == (0, {})
 
 
 def test_log_is_read_until_it_is_complete_while_the_node_is_still_stopping(scene):
     env = scene()
-    env.host._stopping = concurrent.futures.Future()
+    env.host.freezer.stopping = concurrent.futures.Future()
     env.host.unit.await_halted = mock.Mock(side_effect=[[], [], ["produced block height=21", HALTED]])
-    assert env.host._last_block({21: "h21"}) == Frozen(21, "h21")
+    assert env.host.freezer._last_block({21: "h21"}) == Frozen(21, "h21")
 
 
 def test_stored_block_is_read_once_its_header_and_hash_have_caught_up(scene):
@@ -285,13 +294,13 @@ def test_stored_block_is_read_once_its_header_and_hash_have_caught_up(scene):
     env.node.stop()
     heads = [{"height": 19, "hash": "h19"}, {"height": 20, "hash": None}, {"height": 20, "hash": "h20"}]
     env.node.p2p_head = mock.Mock(side_effect=heads)
-    assert env.host._stored_block() == (20, "h20")
+    assert env.host.freezer._stored_block() == (20, "h20")
 
 
 def test_block_known_only_from_the_log_has_no_hash_yet(scene):
     env = scene()
     env.node.shutdown_log = [json.dumps({"height": 500, "message": "produced block"}), HALTED]
-    assert env.host.freeze(NOT_CANCELLED) == Frozen(500, "")
+    assert env.host.freezer.freeze(NOT_CANCELLED) == Frozen(500, "")
 
 
 def without_a_log(node, *lines):
@@ -318,14 +327,14 @@ def test_last_block_is_read_from_the_store_if_the_log_lacks_it(scene, inject):
 def test_a_node_that_is_killed_at_the_stop_may_lack_blocks(scene):
     env = scene()
     env.node.shutdown_log, env.node.result, env.node.status = [], "timeout", "9"
-    assert "result timeout and exit code 9, and did not log" in reason(env.host.freeze(NOT_CANCELLED))
+    assert "result timeout and exit code 9, and did not log" in reason(env.host.freezer.freeze(NOT_CANCELLED))
 
 
 def test_nothing_is_stopped_if_neither_log_nor_store_can_provide_the_last_block(scene):
     env = scene()
     without_a_log(env.node)
     shutil.rmtree(os.path.join(env.settings.config_dir, "ev-node", "follower"))
-    assert "run the config stage" in reason(env.host.freeze(NOT_CANCELLED))
+    assert "run the config stage" in reason(env.host.freezer.freeze(NOT_CANCELLED))
     assert env.node.runs_as == "single"
 
 
@@ -341,14 +350,14 @@ def test_store_below_the_reported_height_is_an_error(scene):
         env.node.height = 19
 
     env.node.stop = stop
-    assert "ends at block 19, but its RPC had reported block " in reason(env.host.freeze(NOT_CANCELLED))
+    assert "ends at block 19, but its RPC had reported block " in reason(env.host.freezer.freeze(NOT_CANCELLED))
 
 
 def test_without_a_new_block_nothing_is_stopped(scene):
     env, cancelled = scene(block_time=1000, limits=Limits(freeze=0.1)), threading.Event()
-    assert env.host.freeze(NOT_CANCELLED) == Failed("no new block within 0.1 s; last seen height 20")
+    assert env.host.freezer.freeze(NOT_CANCELLED) == Failed("no new block within 0.1 s; last seen height 20")
     cancelled.set()
-    assert env.host.freeze(cancelled) == Failed("aborted before the sequencer was stopped")
+    assert env.host.freezer.freeze(cancelled) == Failed("aborted before the sequencer was stopped")
     assert env.node.runs_as == "single" and not os.path.exists(env.settings.fence)
 
 
@@ -558,7 +567,7 @@ def test_no_commit_while_a_process_holds_the_store(scene):
     env = scene()
     last_block = env.freeze()
     with open(os.path.join(env.settings.store_paths[0], "000001.vlog"), "w", encoding="utf-8") as store:
-        holder = subprocess.Popen(["sleep", "30"], stdout=store)
+        holder = start_process(["sleep", "30"], stdout=store)
     try:
         assert f"is still held open by {holder.pid} (sleep)" in reason(env.host.commit(*last_block))
     finally:
@@ -691,7 +700,7 @@ def test_abort_before_the_stop_leaves_the_node_running_and_reports_errors(scene)
 
 def test_start_waits_for_a_stop_in_progress(scene):
     env, stopping = scene(), concurrent.futures.Future()
-    env.host._stopping = stopping
+    env.host.freezer.stopping = stopping
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         back = pool.submit(env.host.back)
         with pytest.raises(concurrent.futures.TimeoutError):
@@ -791,8 +800,8 @@ def test_a_full_disk_does_not_keep_a_member_from_coming_back(scene, monkeypatch)
 
 def test_ports_that_cannot_be_reopened_are_reported_without_failing_the_handover(scene, monkeypatch, capsys):
     env = scene("node-2", intake_ports=(9090,))
-    assert env.host.close_intake(NOT_CANCELLED) == IntakeClosed()
-    monkeypatch.setattr(host, "open_intake", mock.Mock(side_effect=files.FileError("no nft")))
+    assert env.host.intake.close(NOT_CANCELLED) == IntakeClosed()
+    monkeypatch.setattr(intake, "open_intake", mock.Mock(side_effect=files.FileError("no nft")))
     assert env.host.back() == Returned()
     assert "no nft" in capsys.readouterr().err
     assert list(env.host.marks) == ["intake_closed"]

@@ -158,7 +158,7 @@ def test_port_taken_from_the_node_is_freed_and_recorded(public_dir: Path) -> Non
     node.loaded["User"] = CHAIN_USER
     host = fake_cluster.machine(settings, node)
     with attacker(THIEF, port_of(settings)) as thief:
-        assert isinstance(host.freeze(threading.Event()), Frozen)
+        assert isinstance(host.freezer.freeze(threading.Event()), Frozen)
         assert thief.stdout and thief.stdout.readline() == "mine\n"
         node.start()
         assert not node.runs_as, "the attack works"

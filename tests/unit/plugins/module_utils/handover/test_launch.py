@@ -19,6 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover impo
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Begin
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.removal import remove_handover
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.settings import Settings, busy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.receipt import RECEIPT_RECORD
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from tests.unit.plugins.conftest import write_script
@@ -36,7 +37,7 @@ def node(settings):
 
 
 def leave_receipt(settings, **fields):
-    with open(settings.receipt, "w", encoding="utf-8") as receipt:
+    with open(RECEIPT_RECORD.path(settings.state), "w", encoding="utf-8") as receipt:
         json.dump({"run": settings.run, "outcome": "aborted", "final": True, **fields}, receipt)
 
 
@@ -222,5 +223,5 @@ def test_unit_is_unloaded_before_its_directory_is_removed(tmp_path):
 )
 def test_only_its_own_final_receipt_ends_a_handover(settings, node, receipt, is_busy):
     launch.start(settings, KEY, run=node)
-    files.write_atomic(settings.receipt, json.dumps(receipt).encode(), mode=0o600)
+    files.write_atomic(RECEIPT_RECORD.path(settings.state), json.dumps(receipt).encode(), mode=0o600)
     assert bool(busy(settings.state)) is is_busy

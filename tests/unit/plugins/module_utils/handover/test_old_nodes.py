@@ -50,9 +50,9 @@ def test_old_node_is_killed_before_the_commit_is_announced(tmp_path, old_node):
     settings = member(tmp_path / "node-1", "node-1", to="cluster")
     host = machine(settings, Node(Chain(), settings))
     os.makedirs(settings.folder)
-    frozen = host.freeze(threading.Event())
+    frozen = host.freezer.freeze(threading.Event())
     assert isinstance(frozen, Frozen), frozen
-    host._stopping.result(TIMEOUT_S)
+    host.freezer.stopping.result(TIMEOUT_S)
     assert host.commit(frozen.n, frozen.hash) == Committed()
     assert mode_of(settings) == "raft"
     (process,) = old_node

@@ -16,6 +16,7 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover import launch, program, record
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._handover.protocol import Finish
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.receipt import RECEIPT_RECORD
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from tests.unit.plugins.conftest import journal
 from tests.unit.plugins.module_utils.handover.fake_cluster import KEY, Chain, Node, machine, member
@@ -63,7 +64,7 @@ def test_member_that_rejoined_without_its_latest_blocks_reports_it(tmp_path):
 )
 def test_restarted_service_keeps_the_final_receipt_of_its_run(tmp_path, earlier, stays):
     node = Node(Chain(), member(tmp_path, "node-2"))
-    with open(node.settings.receipt, "w", encoding="utf-8") as receipt:
+    with open(RECEIPT_RECORD.path(node.settings.state), "w", encoding="utf-8") as receipt:
         json.dump({"run": node.settings.run, "reason": "of before", **earlier}, receipt)
     finished_handover(node).ended(ABORTED)
     assert launch.receipt(node.settings)["reason"] == ("of before" if stays else ABORTED.reason)
@@ -120,6 +121,17 @@ def start_service(node, monkeypatch):
     handover.machine.end_old_nodes = mock.Mock()
     asyncio.run(handover.serve(b"key"))
     return runtime.serve.await_args.args[1], handover.machine
+
+
+def test_each_slow_step_of_the_start_gets_the_watchdogs_whole_timeout(tmp_path, monkeypatch):
+    """On an overloaded host, the imports, the check and the reload of systemd can take longer together."""
+    node, steps = Node(Chain(), member(tmp_path)), []
+    os.makedirs(node.settings.folder)
+    monkeypatch.setattr(program, "notify_watchdog", lambda: steps.append("notify"))
+    monkeypatch.setattr(program.Machine, "check", lambda _machine: steps.append("check"))
+    monkeypatch.setattr(program.systemd, "enable", lambda *_units, run: steps.append("reload"))
+    start_service(node, monkeypatch)
+    assert steps == ["notify", "check", "notify", "reload", "notify"]
 
 
 def test_host_that_is_not_ready_tells_its_state_machine_why(tmp_path, monkeypatch):

@@ -117,7 +117,7 @@ def test_unexpected_exception_on_a_host_aborts(tmp_path):
 
     async def break_it():
         await until(lambda: "node-1" in fleet.programs)
-        fleet.programs["node-1"].machine.freeze = lambda: None
+        fleet.programs["node-1"].machine.freezer.freeze = lambda: None
 
     receipts = fleet.run(break_it)
     assert outcomes(receipts) == {"aborted"} and "TypeError" in receipts["node-1"]["reason"]

@@ -38,8 +38,8 @@ def ask(public_dir, unit):
     profile = {"unit": "", "binary": str(public_dir / "node"), "user": USER, "group": None}
 
     def has_run(content, check=False):
-        member = Member(profile, {}, "node-1", program_sha256=checksum(content), state_dir=str(public_dir))
-        return record_binaries(member, check).returned["has_run"]
+        member = Member(profile, {}, "node-1", state_dir=str(public_dir))
+        return record_binaries(member, check, program_sha256=checksum(content)).returned["has_run"]
 
     return has_run
 

@@ -40,10 +40,10 @@ class Host:
         self.copy.write_text(NEW)
         self.copy.chmod(0o600)
         profile = {"unit": "", "binary": str(self.program), "user": CHAIN_USER, "group": CHAIN_USER}
-        self.member = Member(profile, {}, "node-2", program=str(self.copy), program_sha256=SHA256)
+        self.member, self.sha256 = Member(profile, {}, "node-2"), SHA256
 
     def upgrade(self) -> binary_upgrade.Upgrade:
-        upgrade = binary_upgrade.plan_upgrade(self.member)
+        upgrade = binary_upgrade.plan_upgrade(self.member, str(self.copy), self.sha256)
         assert upgrade
         return upgrade
 
@@ -106,7 +106,7 @@ def test_only_the_uploaded_binary_is_installed(host: Host, as_chain: AsChain) ->
     upgrade = host.upgrade()
     upgrade.write_staged()
     as_chain(["cp", "/dev/null", f"{host.program}.next"])
-    with pytest.raises(HaError, match="does not have the checksum of the new binary"):
+    with pytest.raises(HaError, match="does not have the expected checksum"):
         upgrade.swap()
     assert host.program.read_text() == "the old program"
 
@@ -138,12 +138,12 @@ def test_the_announced_file_is_the_last_good_binary_until_the_upgrade_is_complet
     (host.directory / own).write_text("the operator's")
     for content in (NEW, "another program", NEW):
         host.copy.write_text(content)
-        sha256 = hashlib.sha256(content.encode()).hexdigest()
-        host.member = Member(host.member.profile, {}, "node-2", program=str(host.copy), program_sha256=sha256)
-        announced, upgrade = binary_upgrade.read_binaries(host.member)["last_good"], host.upgrade()
+        host.sha256 = hashlib.sha256(content.encode()).hexdigest()
+        arguments = (host.member, str(host.copy), host.sha256)
+        announced, upgrade = binary_upgrade.read_binaries(*arguments)["last_good"], host.upgrade()
         upgrade.write_staged()
         upgrade.swap()
-        assert announced and announced == binary_upgrade.read_binaries(host.member)["last_good"]
+        assert announced and announced == binary_upgrade.read_binaries(*arguments)["last_good"]
         assert (host.directory / announced["path"]).read_text() == "the old program"
     host.upgrade().keep()
     assert sorted(os.listdir(host.directory)) == ["evnode", own]

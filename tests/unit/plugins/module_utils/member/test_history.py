@@ -190,14 +190,14 @@ def test_the_false_forks_in_an_earlier_releases_record_are_dropped() -> None:
 
 
 def test_status_reports_a_record_that_does_not_reach_the_height(monkeypatch: pytest.MonkeyPatch) -> None:
-    store, reading = FakeStore(100), _status._Reading()
+    store, builder = FakeStore(100), _status._StatusBuilder()
     known = History(1, 100, (store.plant(50),))
     grow_with_other_hashes(store, 150)
     monkeypatch.setattr(_status, "NodeClient", lambda *_arguments, **_options: store)
     monkeypatch.setattr(_status, "read_history", lambda _path: known)
     query = types.SimpleNamespace(rpc_address="", timeout=1, unit="chain", compare=1000)
-    assert _status._check_history(query, 150, reading.reasons) == known.as_dict()
-    assert "from height 100 on" in reading.reasons["history"]
+    assert _status._check_history(query, 150, builder.reasons) == known.as_dict()
+    assert "from height 100 on" in builder.reasons["history"]
 
 
 def test_the_record_survives_a_restart_and_is_not_written_for_each_block(tmp_path: Path) -> None:

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 import typing as t
+from pathlib import Path
 
 import pytest
 
@@ -20,15 +21,11 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_
     guard_directory,
 )
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_timeouts import MAX_FIRST_ELECTION_S
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_file, unit_writer
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import (
-    FIRST_LEADER,
-    LONG_LEASE,
-    MAX_FIRST_ELECTION_S,
-    RESTART_DELAY,
-    fence_path,
-)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RESTART_DELAY, fence_path
 from tests.unit.plugins.module_utils.private_systemd import CHAIN, PrivateSystemd
+from tests.unit.plugins.module_utils.raft_log import write_raft_files
 
 if t.TYPE_CHECKING:
     from collections.abc import Mapping
@@ -37,11 +34,18 @@ DELAYED = (CHAIN, "/bin/sh -c export PATH=")
 STARTED = (CHAIN, "/usr/bin/sleep infinity")
 
 
+def seal(machine: PrivateSystemd, member: Member) -> Path:
+    directory = machine.root / member.raft_dir.lstrip("/")
+    directory.mkdir(parents=True, exist_ok=True)
+    write_raft_files(directory, log=3, votes=3)
+    return directory
+
+
 class Sequencer:
     """An operator's unit with the collection's drop-in; its node only sleeps."""
 
     def __init__(
-        self, machine: PrivateSystemd, unit: str, settings: str = "", *, yaml: str = FIRST_LEADER, delay: str = ""
+        self, machine: PrivateSystemd, unit: str, settings: str = "", *, delay: str = "", mode: str = "raft"
     ) -> None:
         self.service = f"{unit}.service"
         written = f"[Unit]\nDefaultDependencies=no\n[Service]\nUser=chain\n{settings}\nExecStart=/usr/bin/sleep 1\n"
@@ -55,12 +59,13 @@ class Sequencer:
         files: Mapping[str, str] = {
             f"/etc/systemd/system/{self.service}": written,
             f"/etc/systemd/system/{self.service}.d/zz-evnode-ha.conf": text,
-            f"{directory}/raft/args.env": unit_writer.arguments_file(["infinity"]),
-            f"{directory}/raft/evnode.yaml": f"# Ours\n{yaml}\n",
-            **({f"{directory}/raft/{RESTART_DELAY}": f"{delay}\n"} if delay else {}),
+            f"{directory}/{mode}/args.env": unit_writer.arguments_file(["infinity"]),
+            f"{directory}/{mode}/evnode.yaml": "",
+            **({f"{directory}/{mode}/{RESTART_DELAY}": f"{delay}\n"} if delay else {}),
         }
         machine.write(files)
-        (machine.root / directory.lstrip("/") / "current").symlink_to("raft")
+        (machine.root / directory.lstrip("/") / "current").symlink_to(mode)
+        self.raft_dir = seal(machine, plan)
         self.machine = machine
 
     def start(self, *, after_a_handover: bool = True) -> None:
@@ -120,12 +125,12 @@ def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_le
 ) -> None:
     first = Sequencer(private_systemd, "first")
     booted = Sequencer(private_systemd, "booted")
-    leased = Sequencer(private_systemd, "leased", yaml=LONG_LEASE)
-    settled = Sequencer(private_systemd, "settled", yaml=LONG_LEASE, delay="1")
+    leased = Sequencer(private_systemd, "leased", delay="10")
+    settled = Sequencer(private_systemd, "settled", delay="1")
     healed = Sequencer(private_systemd, "healed", delay="0")
-    finished = Sequencer(private_systemd, "finished", yaml="")
-    unreadable = Sequencer(private_systemd, "unreadable")
-    (private_systemd.root / "etc/evnode-ha/unreadable/raft/evnode.yaml").chmod(0o600)
+    finished = Sequencer(private_systemd, "finished", mode="single")
+    unreadable = Sequencer(private_systemd, "unreadable", delay="0")
+    (private_systemd.root / "etc/evnode-ha/unreadable/raft" / RESTART_DELAY).chmod(0o600)
     restricted = Sequencer(
         private_systemd, "restricted", "RestrictAddressFamilies=AF_INET\nNoExecPaths=/\nExecPaths=/usr/bin/sleep"
     )
@@ -147,13 +152,13 @@ def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_le
         private_systemd.run("systemctl", "kill", "--signal=KILL", unit.service)
     for unit, delays in (
         (first, [MAX_FIRST_ELECTION_S]),
-        (leased, [MAX_FIRST_ELECTION_S]),
+        (leased, [10]),
         (restricted, [MAX_FIRST_ELECTION_S]),
         (finished, []),
         (settled, [1]),
     ):
         private_systemd.wait(lambda unit=unit: private_systemd.show(unit.service, "NRestarts") == "1", "restarted")
-        if MAX_FIRST_ELECTION_S not in delays:
+        if max(delays, default=0) <= 1:
             unit.wait_for(STARTED)
         unit.awaits_delays(delays)
     # A handover does this once the Raft log shows that no member can have a block from that leader.
@@ -164,9 +169,9 @@ def test_a_crashed_first_leader_restarts_only_after_the_others_have_elected_a_le
 
 
 def test_a_node_restarts_after_a_sigterm_unless_it_was_stopped_or_fenced(private_systemd: PrivateSystemd) -> None:
-    plain, stopped, fenced = (Sequencer(private_systemd, name, yaml="") for name in ("plain", "stopped", "fenced"))
-    exempt = Sequencer(private_systemd, "exempt", "RestartPreventExitStatus=SIGTERM", yaml="")
-    scripted = Sequencer(private_systemd, "scripted", "Type=oneshot\nRemainAfterExit=yes", yaml="")
+    plain, stopped, fenced = (Sequencer(private_systemd, name, delay="0") for name in ("plain", "stopped", "fenced"))
+    exempt = Sequencer(private_systemd, "exempt", "RestartPreventExitStatus=SIGTERM", delay="0")
+    scripted = Sequencer(private_systemd, "scripted", "Type=oneshot\nRemainAfterExit=yes", delay="0")
     first = Sequencer(private_systemd, "first", delay="600")
     private_systemd.boot()
     for unit in (stopped, fenced, plain, exempt, scripted, first):
@@ -217,6 +222,20 @@ def test_the_first_leader_stops_waiting_once_another_member_leads(private_system
     assert private_systemd.run("ls", directory) == "crashes\n"
 
 
+def test_an_automatic_restart_refuses_a_lost_raft_directory_until_it_is_back(private_systemd: PrivateSystemd) -> None:
+    unit = Sequencer(private_systemd, "lost", delay="0")
+    private_systemd.boot()
+    unit.start()
+    unit.wait_for(STARTED)
+    moved = unit.raft_dir.rename(unit.raft_dir.with_name("volume"))
+    private_systemd.run("systemctl", "kill", "--signal=KILL", unit.service)
+    output = private_systemd.root / "root/lost.service.out"
+    private_systemd.wait(lambda: "empty or missing Raft directory" in output.read_text(), "the start is refused")
+    assert private_systemd.show(unit.service, "MainPID") == "0"
+    moved.rename(unit.raft_dir)
+    unit.wait_for(STARTED)
+
+
 def test_the_node_is_not_started_if_the_start_delay_cannot_wait(private_systemd: PrivateSystemd) -> None:
     unit = Sequencer(private_systemd, "hasty", "InaccessiblePaths=/usr/bin/timeout /usr/bin/sleep", delay="600")
     private_systemd.boot()
@@ -238,7 +257,7 @@ def test_a_hardened_unit_may_write_the_new_raft_directory_and_nothing_more(
     for name in ("data", "node/raft"):
         (private_systemd.root / "home/chain" / name).mkdir(parents=True)
         os.chown(private_systemd.root / "home/chain" / name, CHAIN, CHAIN)
-    node = Sequencer(private_systemd, "node", restrictions, yaml="")
+    node = Sequencer(private_systemd, "node", restrictions, delay="0")
     private_systemd.boot()
     node.start()
     node.wait_for(STARTED)
@@ -311,6 +330,7 @@ def test_the_operators_unit_on_a_joiner_still_starts_a_member(private_systemd: P
         }
     )
     (private_systemd.root / "etc/evnode-ha/node/current").symlink_to("raft")
+    seal(private_systemd, plan)
     private_systemd.boot()
     private_systemd.run("systemctl", "start", "--no-block", plan.service)
     private_systemd.wait(lambda: private_systemd.process(plan.service) == STARTED, "it runs as a member")
@@ -321,7 +341,7 @@ def test_the_operators_unit_on_a_joiner_still_starts_a_member(private_systemd: P
 
 
 def test_each_crash_of_a_joiner_or_the_sequencer_counts_once(private_systemd: PrivateSystemd) -> None:
-    Sequencer(private_systemd, "own", yaml="")
+    Sequencer(private_systemd, "own", delay="0")
     profile = {"unit": "joiner", "binary": "/usr/bin/sleep", "home": "/srv/node", "user": "chain", "group": "chain"}
     joiner = Member(profile=profile, cluster={"raft_dir": "/srv/raft"}, name="node-2")
     output = "[Unit]\nDefaultDependencies=no\n[Service]\nStandardOutput=append:/root/joiner.service.out\n"
@@ -334,6 +354,7 @@ def test_each_crash_of_a_joiner_or_the_sequencer_counts_once(private_systemd: Pr
         }
     )
     (private_systemd.root / "etc/evnode-ha/joiner/current").symlink_to("raft")
+    seal(private_systemd, joiner)
     private_systemd.boot()
 
     def count_after(unit: str, *command: str) -> str:

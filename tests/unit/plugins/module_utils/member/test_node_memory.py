@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.host import read_memory
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.node_memory import (
     NodeMemory,
     read_node_memory,
@@ -70,6 +71,28 @@ def test_the_tightest_limit_counts(host, limits, available):
     for group, anonymous in {UNIT: 1000, SLICE: 2000, "": 3000}.items():
         host.account(group, anonymous, limits.get(group))
     assert host.read() == (1000, available)
+
+
+@pytest.mark.parametrize(
+    ("changes", "limit", "available"),
+    [
+        pytest.param({}, None, HOST_AVAILABLE + 4000, id="its clean part"),
+        pytest.param({"c_min": 3000}, None, HOST_AVAILABLE + 2000, id="down to its minimum"),
+        pytest.param({"c_min": 6000}, None, HOST_AVAILABLE, id="below its minimum"),
+        pytest.param({"memory_all_bytes": 64 * 1024}, None, HOST_AVAILABLE, id="a container sees the host's"),
+        pytest.param({}, 1600, 500, id="a unit's limit still counts"),
+    ],
+)
+def test_the_cache_of_zfs_is_available(host, changes, limit, available):
+    stats = {"size": 5000, "c_min": 500, "memory_all_bytes": 16 * 1024, "l2_size": 70_000, **changes}
+    stats.update({f"{state}_evictable_{kind}": 1000 for state in ("mru", "mfu") for kind in ("data", "metadata")})
+    lines = [f"{name:<31} 4    {value}" for name, value in {**stats, "mru_ghost_evictable_data": 9000}.items()]
+    host.write("proc/spl/kstat/zfs/arcstats", "\n".join(["9 1 0x01 147 39984 1 2", "name  type data", *lines]))
+    host.start(UNIT)
+    host.account(UNIT, 1000, limit)
+    assert host.read() == (1000, available)
+    if not limit:
+        assert read_memory(str(host.root / "proc"))["available"] == available, "preflight has another figure"
 
 
 def test_a_throttled_node_has_nothing_left(tmp_path):

@@ -36,7 +36,8 @@ def test_wipe_reports_whether_it_removed_anything(tmp_path) -> None:
 
 
 def test_a_store_has_two_paths() -> None:
-    assert store.member_path("/srv/data") == "/srv/data.store"
+    assert store.member_path("/srv/data") == "/srv/data.member"
+    assert store.operator_path("/srv/data.member") == "/srv/data"
     assert store.operator_path("/srv/data.store") == store.operator_path("/srv/data") == "/srv/data"
 
 
@@ -64,7 +65,7 @@ def test_changes_to_the_store_paths_and_the_raft_directory_are_made_durable(tmp_
     for name in ("data", "raft"):
         (tmp_path / name).mkdir()
     store.ensure_member_path(str(tmp_path / "data"), ME)
-    store.exchange(str(tmp_path / "data"), str(tmp_path / "data.store"))
+    store.exchange(str(tmp_path / "data"), str(tmp_path / "data.member"))
     seal.wipe(str(tmp_path / "raft"), ME)
     assert synced == [str(tmp_path), str(tmp_path), str(tmp_path / "raft")]
 

@@ -13,7 +13,9 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import readiness
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.unit_writer import arguments_file
 from tests.unit.plugins.conftest import GROUP, USER, Commands
+from tests.unit.plugins.module_utils.raft_log import write_raft_files
 
 FILES = ("program", "config/signer.json", "passphrase", "config/genesis.json", "config/node_key.json")
 
@@ -25,6 +27,8 @@ def member(tmp_path: Path) -> Member:
         (tmp_path / path).touch(mode=0o700)
     for directory in ("home/data", "raft"):
         (tmp_path / directory).mkdir()
+    write_raft_files(tmp_path / "raft", log=3, votes=3)
+    (tmp_path / "etc/chain/raft/args.env").write_text(arguments_file(["start"]))
     home = tmp_path / "home"
     profile: dict[str, t.Any] = {
         "unit": "chain", "user": USER, "group": GROUP, "home": str(home), "binary": str(home / "program"),
@@ -67,3 +71,11 @@ def test_an_address_that_the_host_no_longer_has_is_reported(member: Member, comm
     commands.answer(["ip"], '[{"addr_info": [{"local": "10.0.0.9"}]}]')
     with pytest.raises(readiness.NotReadyError, match=r"this host does not have the address 10\.0\.0\.2 of node-2"):
         readiness.require_ready(member, run=commands)
+
+
+def test_a_running_member_is_not_stopped_if_its_unit_would_refuse_to_start_it(
+    member: Member, host: Commands, tmp_path: Path
+) -> None:
+    (tmp_path / "raft/raft-log.db").unlink()
+    with pytest.raises(readiness.NotReadyError, match=r"it has lost its Raft file \S+/raft-log\.db"):
+        readiness.require_ready(member, run=host)

@@ -20,6 +20,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.store 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import Account
 
 ME = Account(os.geteuid(), os.getegid())
+LINKED = ["data", "data.member", "data.store"]
 
 
 STEPS = {name: getattr(_store, name) for name in ("exchange", "switch_link", "remove_files")}
@@ -150,7 +151,7 @@ def test_the_next_call_completes_an_operation_interrupted_at_any_step(
                 work()
                 assert host.finds(host.data)
                 assert host.store.is_linked() is not undo
-                assert sorted(os.listdir(host.data.parent)) == (["data"] if undo else ["data", "data.store"])
+                assert sorted(os.listdir(host.data.parent)) == (["data"] if undo else LINKED)
             else:
                 break
     assert steps > 10
@@ -211,7 +212,7 @@ def test_a_file_system_that_cannot_exchange_paths_is_left_unchanged(host: Host, 
     monkeypatch.setattr(_store, "exchange", mock.Mock(side_effect=OSError(errno.EINVAL, "Invalid argument")))
     with pytest.raises(StoreError):
         host.store.link()
-    assert os.listdir(host.data.parent) == ["data"] and host.finds(host.data)
+    assert not host.data.is_symlink() and host.finds(host.data) and host.finds(_store.member_path(str(host.data)))
 
 
 def test_other_accounts_can_follow_the_links_of_a_new_mode(host: Host) -> None:

@@ -24,12 +24,13 @@ def header(height, chain_id=b"c"):
     return bytes([1 << 3 | 2, len(fields)]) + fields
 
 
-def find(monkeypatch, head=900, blobs=(), *, age_s=60, da_age_s=0, included=BLOCK):
+def find(monkeypatch, head=900, blobs=(), *, age_s=60, da_age_s=0, included=BLOCK, head_age_s=0, network="mocha-4"):
     """``blobs``: those at DA_HEIGHT, or the error for that height."""
 
     def call(_settings, method, *params, timeout=None):
         if method == "header.NetworkHead":
-            return {"header": {"height": str(head)}}
+            at = datetime.datetime.fromtimestamp(time.time() - head_age_s, datetime.timezone.utc)
+            return {"header": {"height": str(head), "chain_id": network, "time": f"{at:%Y-%m-%dT%H:%M:%S}.1Z"}}
         assert params[0] == DA_HEIGHT
         if method == "header.GetByHeight":
             at = datetime.datetime.fromtimestamp(time.time() - da_age_s, datetime.timezone.utc)
@@ -50,6 +51,11 @@ def find(monkeypatch, head=900, blobs=(), *, age_s=60, da_age_s=0, included=BLOC
 
 def test_a_head_below_what_was_read(monkeypatch):
     assert find(monkeypatch, head=12) == "is at DA height 12, but this member has already read DA height 500"
+
+
+def test_an_old_head_is_no_reset_except_at_local_da(monkeypatch):
+    assert find(monkeypatch, head=494, head_age_s=40) is None
+    assert "is at DA height 494" in find(monkeypatch, head=494, head_age_s=40, network="")
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.discovery import _parse_genesis
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.node_files import parse_genesis
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.block_log import last_produced_height
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.peer_id import peer_id_of_key
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.signer import address_of
@@ -22,7 +22,7 @@ def test_deeply_nested_json_is_not_a_key_or_a_genesis():
         peer_id_of_key(DEEP, "/home/chain/node_key.json")
     with pytest.raises(HaError, match="is not a valid signing key file"):
         address_of(DEEP, "/home/chain/signer.json")
-    assert (_parse_genesis(DEEP) or {})["chain_id"] is None
+    assert (parse_genesis(DEEP) or {})["chain_id"] is None
 
 
 @pytest.mark.parametrize("value", [DEEP.decode(), "9" * 5000, "1e999"], ids=["nested", "long", "endless"])

@@ -56,7 +56,7 @@ CANARY = "https://account:c@nary@host:26658/path?by=a@b"
 
 
 def test_a_url_shows_its_host_but_no_credentials_or_token() -> None:
-    assert flags.mask_setting("da.address", CANARY) == "https://<hidden>@host:26658/path?by=a@b"
+    assert flags.mask_setting("da.address", CANARY) == "https://<hidden>@host:26658/<hidden>?by=a@b"
     assert flags.mask_setting("da.auth_token", "dragon77") == "<hidden>", "no checksum of it either"
     assert "nary" not in flags.mask_setting("x", f"http://10.0.0.1:1,{CANARY}")
     words = ["--da.url=https://h/?by=a&token=abc#x", "--level", "info"]
@@ -65,7 +65,29 @@ def test_a_url_shows_its_host_but_no_credentials_or_token() -> None:
 
 
 @pytest.mark.parametrize(
-    "value", ["https://host:1/a?by=a@b", "node-2@10.0.0.2:5001", "/ip4/10.0.0.9/tcp/7676/p2p/X", "", 7, True, None]
+    "url", ["https://da.example/dragon77", "WSS://[::1]:26658/v1/dragon77/", "http://h/dragon77?a=b"]
+)
+def test_the_path_of_a_url_counts_as_a_token(url: str) -> None:
+    assert flags.holds_secret("da.address", url)
+    assert "dragon77" not in str([flags.mask_settings({"da.address": url}), flags.mask_arguments([f"--x.url={url}"])])
+
+
+@pytest.mark.parametrize(
+    ("url", "shown"),
+    [
+        ("http://localhost:8545/rpc", "http://localhost:8545/rpc"),
+        ("http://[::1]:8545/rpc", "http://[::1]:8545/rpc"),
+        ("http://me:hush@10.0.0.1/rpc", "http://<hidden>@10.0.0.1/rpc"),
+        ("https://1.example/hush", "https://1.example/<hidden>"),
+    ],
+)
+def test_a_local_execution_client_keeps_the_path_that_the_services_call(url: str, shown: str) -> None:
+    client = flags.execution_client([f"--evm.eth-url={url}", "--evm.engine-url", url]) or {}
+    assert client["eth_url"] == client["engine_url"] == shown
+
+
+@pytest.mark.parametrize(
+    "value", ["https://host:1/?by=a@b", "node-2@10.0.0.2:5001", "/ip4/10.0.0.9/tcp/7676/p2p/X", "", 7, True, None]
 )
 def test_a_value_without_credentials_is_shown_unchanged(value: object) -> None:
     assert flags.mask_setting("da.address", value) == value

@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import random
 import socket
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -117,3 +118,16 @@ def test_only_a_refused_connection_counts_as_a_closed_port(serve):
     with pytest.raises(RaftProbeError) as error:
         raft_probe.query_member(serve(b"").address, timeout=60)
     assert error.type is RaftProbeError
+
+
+def test_a_process_is_running_if_it_closes_a_connection_without_a_request():
+    with socket.create_server(("127.0.0.1", 0)) as server, ThreadPoolExecutor(1) as pool:
+        address = f"127.0.0.1:{server.getsockname()[1]}"
+        check = pool.submit(raft_probe.check_running, address, timeout=60)
+        with server.accept()[0] as connection:
+            assert connection.recv(1) == b""
+        check.result()
+        with pytest.raises(raft_probe.RaftTimeoutError):
+            raft_probe.check_running(address, timeout=0.05)  # only the kernel accepts, as for a frozen process
+    with pytest.raises(raft_probe.RaftPortClosedError):
+        raft_probe.check_running(address, timeout=60)

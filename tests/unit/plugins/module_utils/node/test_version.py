@@ -77,11 +77,10 @@ def test_restart_warns_about_an_untested_binary(public_dir: Path, stamp: str, wa
     new = write_script(public_dir / "new", f"echo 'evolve version:  {stamp}'")
     member: t.Any = types.SimpleNamespace(
         profile={"unit": "", "binary": str(old), "user": USER, "group": None},
-        program=str(new),
-        program_sha256=hashlib.sha256(new.read_bytes()).hexdigest(),
     )
+    sha256 = hashlib.sha256(new.read_bytes()).hexdigest()
     report: t.Any = {"missing_settings": [], "passed": [], "failed": {}, "untested": []}
-    text = evaluate_report(report, read_version(member), allow_unguarded=False)
+    text = evaluate_report(report, read_version(member, str(new), sha256), allow_unguarded=False)
     assert f"{stamp}, which is {warning}" in str(text) if warning else text is None
     assert new.exists() and "exit 1" in old.read_text()
     assert list(old.parent.iterdir()) == [old]

@@ -8,10 +8,10 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_peers
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_peers import Peers
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import drill
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_peers
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.client_peers import Peers
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.systemd import UnitError
 
@@ -39,7 +39,8 @@ def test_no_fault_is_injected_without_its_recovery_timer(kind: str, expected: li
     with pytest.raises(UnitError, match="was not run: no bus"):
         drill.inject(LEADER, kind, run=run)
     drill.inject(LEADER, kind, run=run)
-    refused, first, second = commands
+    refused, first, *between, second = commands
+    assert [command[-2] for command in between] == (["evnode-drain-chain.service"] if kind == "stopped" else [])
     assert refused == first and first[0] == "systemd-run" and "--on-active=10s" in first
     assert "systemctl start chain.service" in first[-2] and "nft delete table inet evnode_drill" in first[-2]
     assert second[: len(expected)] == expected
@@ -63,5 +64,5 @@ def test_the_wait_for_the_execution_clients_peers(monkeypatch, fake_clock, peers
     start = fake_clock.monotonic()
     monkeypatch.setattr(client_peers, "read_peers", lambda *_args: peers)
     monkeypatch.setattr(Peers, "is_connected_to_all", lambda *_args: fake_clock.monotonic() - start in connected_at)
-    client_peers.wait_for_client_peers(LEADER, fake_clock)
+    client_peers.wait_for_client_peers(LEADER.unit, LEADER.state_dir, LEADER.me["address"], fake_clock)
     assert fake_clock.monotonic() - start == waits_s

@@ -17,12 +17,14 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.incomplete_copy import CLEANUP
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import file_states, inspection
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._upgrade import formats
 from tests.unit.plugins.conftest import GROUP, USER, systemd_reply
 
 
 @pytest.fixture
-def member(tmp_path):
-    (tmp_path / "chain").mkdir()
+def member(tmp_path, monkeypatch):
+    monkeypatch.setattr(formats, "STATE_DIR", str(tmp_path))
+    formats.write_format("chain")
     profile = {"unit": "chain", "home": "/home/chain", "db_path": "/srv/data", "rpc_address": "127.0.0.1:1"}
     return Member(profile, {}, "node-1", state_dir=str(tmp_path), run_dir=str(tmp_path))
 
@@ -80,6 +82,11 @@ def test_files_are_written_only_if_their_reading_still_holds(member, tmp_path, m
     file = {"path": str(target), "content": "", "owner": USER, "group": GROUP, "mode": "0600", "parents_mode": None}
     request = base64.b64encode(json.dumps({"files": [file], "based_on": reading}).encode())
     profile = {**member.profile, "user": USER, "group": GROUP, "db_path": str(tmp_path / "data")}
-    result = file_states.write_config(member._replace(profile=profile, files=request), False)
+    result = file_states.write_config(member._replace(profile=profile), False, files=request)
     assert target.exists() is (event is None)
     assert result.returned.get("config") == (read("chain") if event else None)
+
+
+def test_records_without_a_format_number_are_a_leftover(member, tmp_path):
+    (tmp_path / "chain" / "format").unlink()
+    assert inspection.find_leftovers(member, run=nft(1)) == ["an upgrade of the records"]

@@ -28,4 +28,4 @@ def test_it_needs_no_new_block_only_during_a_pause(monkeypatch, fake_clock, limi
     monkeypatch.setattr(restart.systemd, "restart_count", lambda _unit, run: 0)
     monkeypatch.setattr(backlog.seal, "highest_block", lambda *_arguments: SimpleNamespace(height=logged))
     with contextlib.nullcontext() if is_in_sync else pytest.raises(restart.RestartError, match="did not catch up"):
-        assert restart.wait_until_caught_up(member, 9, node, None, fake_clock)[0] == 70
+        assert restart.wait_until_caught_up(member, 9, node, None, fake_clock, timeout=60)[0] == 70

@@ -89,10 +89,10 @@ def test_a_resumed_rebuild_keeps_what_was_synced(host):
 def test_an_interrupted_move_is_completed(host, monkeypatch):
     replace = rebuild._replace_with_empty
 
-    def fail_for_the_store(path, suffix):
+    def fail_for_the_store(path, name, suffix):
         if path.endswith("data.store"):
             raise OSError(5, "I/O error")
-        return replace(path, suffix)
+        return replace(path, name, suffix)
 
     with monkeypatch.context() as patch:
         patch.setattr(rebuild, "_replace_with_empty", fail_for_the_store)
@@ -129,3 +129,15 @@ def test_problems_are_found_before_the_node_is_stopped(host, monkeypatch, target
         with pytest.raises(rebuild.RebuildError, match=error):
             host.empty()
     assert host.is_untouched()
+
+
+def test_the_old_store_leaves_a_store_directory(host):
+    """Otherwise every archive of data would contain both."""
+    data = host.home / "data"
+    data.unlink(missing_ok=True)
+    data.mkdir()
+    (data / "!fence").touch()
+    (host.home / "data.store").rename(data / "cluster")
+    host.empty()
+    assert host.files() == ["data.store.before-rebuild-1/db", "raft.before-rebuild-1/db"]
+    assert (data / "cluster").is_dir()

@@ -11,19 +11,19 @@ from types import SimpleNamespace
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client, Member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import repair_client, restart, states
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import node_states, repair_client, restart
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import journal
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 
 CLUSTER = {"members": [{"name": "a", "raft_address": ""}]}
-MEMBER = Member({"unit": "chain", "execution": {"eth_url": ""}}, CLUSTER, "a", client=Client("reth", ""), timeout=5)
+MEMBER = Member({"unit": "chain", "execution": {"eth_url": ""}}, CLUSTER, "a", client=Client("reth", ""))
 
 
 @pytest.fixture
 def host(monkeypatch, fake_clock):
     fake = SimpleNamespace(unwound=[], logged=75, is_cured=True, raft_node=dict)
     fake.state = lambda: {"height": 70 + int(fake_clock.now) if fake.unwound and fake.is_cured else 69}
-    fake.wait = lambda: restart.wait_until_caught_up(MEMBER, 1, fake, None, fake_clock)
+    fake.wait = lambda: restart.wait_until_caught_up(MEMBER, 1, fake, None, fake_clock, timeout=5)
     monkeypatch.setattr(restart, "query_member", lambda *_arguments, timeout: SimpleNamespace(last_index=9))
     monkeypatch.setattr(restart, "diagnose", lambda *_arguments: "")
     monkeypatch.setattr(restart.systemd, "restart_count", lambda _unit, run: 0)
@@ -38,7 +38,9 @@ def test_a_resumed_member_is_repaired(host, monkeypatch, fake_clock, logged, unw
     host.logged = logged
     monkeypatch.setattr(repair_client, "ExecutionClient", lambda _url: SimpleNamespace(height=lambda: 70))
     monkeypatch.setattr(repair_client, "NodeClient", lambda _address: SimpleNamespace(poll_height=lambda: 69))
-    repair_client.repair_if_abandoned(MEMBER._replace(profile={**MEMBER.profile, "rpc_address": ""}), None, fake_clock)
+    repair_client.repair_if_abandoned(
+        MEMBER._replace(profile={**MEMBER.profile, "rpc_address": ""}), 5, None, fake_clock
+    )
     assert host.unwound == unwound
 
 
@@ -57,7 +59,7 @@ def test_a_block_that_may_yet_be_committed_stays_and_no_repair_is_repeated(host,
 @pytest.mark.parametrize(
     ("state", "step"), [("joined", "join_cluster"), ("leadership_transferred", "give_up_leadership")]
 )
-def test_a_step_reports_the_block_that_it_has_removed(monkeypatch, tmp_path, state, step):
+def test_a_step_reports_the_block_that_it_has_removed(tmp_path, state, step):
     member, heights = MEMBER._replace(state_dir=str(tmp_path)), [70]
 
     def unwind(_member, _check):
@@ -65,16 +67,17 @@ def test_a_step_reports_the_block_that_it_has_removed(monkeypatch, tmp_path, sta
             journal.append(member.journal, member.run, "unwound", {"height": height})
         if 80 in heights:
             raise HaError("a did not catch up")
-        return states.StateResult([])
+        return node_states.StateResult([])
 
     journal.append(member.journal, member.run, "unwound", {"height": 60})  # an earlier step of this run
-    monkeypatch.setattr(states, step, unwind)
-    result = states.STATES[state](member, False)
+    assert node_states.STATES[state].__wrapped__ is getattr(node_states, step)
+    reporting = node_states._report_repairs(unwind)
+    result = reporting(member, False)
     (sentence,) = result.returned["repairs"]
     assert sentence.startswith("Removed the abandoned block 70 from the execution client of a")
     assert result.changes == result.warnings == [sentence]
     heights[:] = []
-    assert states.STATES[state](member, False) == states.StateResult([])
+    assert reporting(member, False) == node_states.StateResult([])
     heights[:] = [80]
     with pytest.raises(HaError, match=r"^Removed the abandoned block 80 .* a did not catch up$"):
-        states.STATES[state](member, False)
+        reporting(member, False)

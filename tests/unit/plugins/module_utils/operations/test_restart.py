@@ -28,6 +28,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_acc
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.files import switch_link
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
+from tests.unit.plugins.module_utils.operations.restart_request import PLAIN_REQUEST
 
 NODE, HANDOVER = "ev-node.service", "evnode-handover-ev-node.service"
 
@@ -110,16 +111,19 @@ def restart(root_dir, fake_clock, monkeypatch):
         monkeypatch.setattr(restart_module, "query_member", ask)
         others = [{"name": address, "raft_address": address} for address in peers]
         profile = {"unit": "ev-node", "rpc_address": "127.0.0.1:1", "scrape_interval_s": 1.0}
+        options = {name: more.pop(name) for name in PLAIN_REQUEST._fields if name in more}
+        request = PLAIN_REQUEST._replace(timeout=3, **options)
         member = Member(
             {**profile, "binary": str(root_dir / "bin/evnode"), "user": None, "group": None},
             {"members": [{"name": "node-2", "raft_address": "own:5001"}, *others]},
             "node-2",
-            timeout=3,
             **{f"{name}_dir": str(root_dir / name) for name in ("state", "run")},
             config_dir=str(root_dir / "etc"),
             **more,
         )
-        return restart_module.restart_if_needed(member, run=host or Host(), clock=fake_clock, client=node, check=check)
+        return restart_module.restart_if_needed(
+            member, request, run=host or Host(), clock=fake_clock, client=node, check=check
+        )
 
     return call
 
@@ -159,9 +163,9 @@ def test_nothing_is_restarted_without_need(restart, binaries):
 def test_a_client_with_a_new_binary_is_restarted_while_its_node_is_down(restart, monkeypatch):
     host = started(100)
     host.active.add("geth.service")
-    monkeypatch.setattr(pending_restart, "find_replaced_binary", lambda *_unit: "its binary was replaced")
+    monkeypatch.setattr(pending_restart, "find_unapplied_change", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause.ExecutionClient, "block", lambda *_which: {"height": 10})
-    result = restart(Node([10, 11, 12]), host, client=Client("geth", "127.0.0.1:8545"))
+    result = restart(Node([10, 11, 12]), host, client=Client("geth", "127.0.0.1:8545"), leader_too=True)
     assert result.changed
     # systemd-run starts the timer that would start both again if the module died.
     assert host.order == ["systemd-run", f"stop {NODE}", "stop geth.service", "start geth.service", f"start {NODE}"]
@@ -191,7 +195,7 @@ def test_only_a_rolling_restart_applies_an_edit_of_the_clients_unit(restart, mon
     [("loaded", None, "its execution client is not running"), ("loaded", 10, ""), ("not-found", None, "")],
     ids=["stopped", "runs outside its unit", "has no unit"],
 )
-def test_a_named_client_that_is_down_is_started(restart, monkeypatch, load_state, height, reason):
+def test_a_client_that_is_down_is_started(restart, monkeypatch, load_state, height, reason):
     host = started(100)
 
     def run(argv, **options):
@@ -386,14 +390,38 @@ def test_a_client_that_does_not_come_back_gets_its_old_binary(restart, binaries,
     assert ("-e evnode_rebuild=node-2" in raised.value.message) is has_converted
 
 
+@pytest.mark.parametrize("fault", ["exits", "ignores the fork"])
+@pytest.mark.parametrize(("revert_s", "kept"), [(600, "first"), (0, "second")])
+def test_a_chain_file_is_reverted_only_before_its_activation(restart, binaries, monkeypatch, fault, revert_s, kept):
+    upload, file = binaries.upload("second"), binaries.directory / "evnode"
+    planned = binary_upgrade.plan_replacement(
+        str(file), Account(os.geteuid(), os.getegid()), *map(upload.get, sorted(upload))
+    )
+    change = pending_restart.ChainChange("another chain file", None, planned._replace(is_binary=False))
+
+    def start_client(*_client, **_options):
+        if fault == "exits" and file.read_text() == "second":
+            raise HaError("reth.service exits after each start")
+
+    monkeypatch.setattr(pending_restart, "plan_change", lambda *_member: change)
+    monkeypatch.setattr(restart_module, "find_load_problem", lambda *_member: "it ignores the fork")
+    monkeypatch.setattr(pause, "start_client", start_client)
+    ending = "rolled back to its previous chain file" if revert_s else "keeps the new chain file"
+    with pytest.raises(RestartError, match=f"(?s){fault}.*{ending}"):
+        restart(Node([10, 11, 12, 13]), started(100), client=Client("reth", "127.0.0.1:1"), chain_revert_s=revert_s)
+    assert file.read_text() == kept
+
+
 @pytest.mark.parametrize(("before", "after"), [(True, False), (True, True), (False, False)])
 def test_a_client_that_has_lost_its_pool_api_stops_the_run(restart, monkeypatch, before, after):
     answers = [before, after]
-    monkeypatch.setattr(pending_restart, "find_replaced_binary", lambda *_unit: "its binary was replaced")
+    monkeypatch.setattr(pending_restart, "find_unapplied_change", lambda *_unit: "its binary was replaced")
     monkeypatch.setattr(pause, "start_client", lambda *_client, **_options: None)
     monkeypatch.setattr(restart_module.ExecutionClient, "serves_pool", lambda _client: answers.pop(0))
     with pytest.raises(RestartError, match="no transactions") if before != after else contextlib.nullcontext():
-        assert restart(Node([10, 11, 12]), started(100), client=Client("reth", "127.0.0.1:8545")).changed
+        assert restart(
+            Node([10, 11, 12]), started(100), client=Client("reth", "127.0.0.1:8545"), leader_too=True
+        ).changed
 
 
 class Guard:

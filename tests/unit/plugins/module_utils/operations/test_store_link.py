@@ -8,8 +8,15 @@ from __future__ import annotations
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import store_layout
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.store_link import link_store, uses_path
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.unit_needs import (
+    changes_permissions,
+    read_unit_needs,
+    uses_path,
+)
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations.store_link import link_store
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_account import NOBODY
 from tests.unit.plugins.conftest import GROUP, USER, systemd_reply
 
 STORE = "/srv/node/data"
@@ -45,3 +52,32 @@ def test_the_warning_shows_no_argument_of_a_command(tmp_path) -> None:
     unit = {"ExecStartPre": [[argv[0], argv, False]]}
     (warning,) = link_store(member, check=True, run=lambda command, **_options: systemd_reply(command, unit)).warnings
     assert "/usr/bin/restore" in warning and "s3cr3t" not in warning
+
+
+@pytest.mark.parametrize(
+    ("line", "fails"),
+    [("chown -R chain: /srv", True), ("chmod --recursive go= $HOME", True), ("chown chain /srv; ls -R", False)],
+)
+def test_a_recursive_change_of_permissions_would_fail_at_the_immutable_file(tmp_path, line: str, fails: bool) -> None:
+    script = tmp_path / "prepare"
+    script.write_text(f"#!/bin/sh\n{line}\n")
+    assert changes_permissions([str(script)]) is changes_permissions(["/bin/sh", "-c", line]) is fails
+
+
+@pytest.mark.parametrize(
+    ("unit", "reason"),
+    [
+        ({"ReadWritePaths": [STORE]}, "but not to its parent"),
+        ({"BindPaths": [[STORE, f"{STORE}/", False, 0]]}, "but not to its parent"),
+        ({"ReadWritePaths": ["/srv/node", f"-{STORE}", f"-{STORE}.store"]}, None),
+        ({"BindPaths": [[f"{STORE}.member", f"{STORE}.member", True, 0]]}, None),
+        ({"ReadWritePaths": [f"{STORE}.store"]}, "the unit needs"),
+        ({"ExecStartPre": [["/bin/test", ["/bin/test", "-d", f"{STORE}.store"], False]]}, "the unit needs"),
+        ({"Conditions": [["ConditionPathExists", False, False, f"{STORE}.store", 1]]}, "the unit needs"),
+        ({"Conditions": [["ConditionDirectoryNotEmpty", True, False, f"{STORE}.store", 1]]}, None),
+    ],
+)
+def test_a_unit_that_a_store_directory_would_break_keeps_the_link(monkeypatch, unit, reason) -> None:
+    monkeypatch.setattr(store_layout.immutable, "may_set", lambda: False)
+    needs = read_unit_needs("chain.service", lambda argv: systemd_reply(argv, unit))
+    assert (reason or "root may not") in store_layout.find_reason_for_link(STORE, needs, NOBODY)

@@ -8,13 +8,14 @@ import math
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import election
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._election import election
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Member
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._operations import restart, transfer_leadership
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import journal, tools
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.process import Result
+from tests.unit.plugins.module_utils.operations.restart_request import PLAIN_REQUEST
 
 INTERVAL_S = 1.0
 
@@ -98,12 +99,13 @@ def transfer(tmp_path, fake_clock, monkeypatch, commands):
         profile.update(block_time_s=INTERVAL_S, scrape_interval_s=1.0, longest_interval_s=60)  # of a lazy chain
         profile.update(timing)
         places = {"intake_ports": ports, "state_dir": str(tmp_path)}
-        member = Member(profile, {"members": members}, "node-1", successor="node-3", **places)
+        member = Member(profile, {"members": members}, "node-1", **places)
+        request = PLAIN_REQUEST._replace(successor="node-3")
         return (
             cluster,
             lambda: (
                 transfer_leadership.transfer_leadership(
-                    member, check=check, run=commands, clock=fake_clock, client=cluster
+                    member, request, check=check, run=commands, clock=fake_clock, client=cluster
                 ).changed
             ),
         )

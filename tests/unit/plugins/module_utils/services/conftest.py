@@ -11,8 +11,10 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import (
     da_monitor_service,
+    drain_service,
     guard_service,
     install,
+    mounts,
     needrestart,
     watch_service,
 )
@@ -23,10 +25,13 @@ _pack_once = functools.lru_cache(pack)
 
 
 @pytest.fixture
-def host(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> FakeHost:
+def host(tmp_path: Path, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch) -> FakeHost:
+    monkeypatch.setattr(mounts, "MOUNTS_UNITS", str(tmp_path_factory.mktemp("mounts") / "systemd/system"))
     monkeypatch.setattr(install, "LIBRARY_DIR", str(tmp_path))
     monkeypatch.setattr(needrestart, "DIRECTORY", str(tmp_path / "no-needrestart"))
     monkeypatch.setattr(watch_service, "create_account", lambda *_arguments, check: {})
-    for module in (da_monitor_service, guard_service, watch_service):
+    for module in (da_monitor_service, drain_service, guard_service, watch_service):
         monkeypatch.setattr(module, "pack", _pack_once)
-    return FakeHost(tmp_path)
+    config_dir = tmp_path_factory.mktemp("etc")
+    (config_dir / "chain").mkdir()
+    return FakeHost(tmp_path, str(config_dir))

@@ -24,7 +24,7 @@ class Crash(BaseException):
 class FakeHost:
     """The second of three members. Calling it runs systemctl."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, config_dir: str) -> None:
         self.directory = directory
         profile = {
             "unit": "chain", "rpc_address": "127.0.0.1:1", "execution": None, "block_time_s": 1.0, "user": "evnode",
@@ -35,7 +35,8 @@ class FakeHost:
             for n in (1, 2, 3)
         ]
         cluster = {"members": members, "number": 2, "raft_dir": "/home/chain/raft-2"}
-        self.member = Member(profile, cluster, "node-2", watch_port=0, unit_dir=str(directory))
+        self.member = Member(profile, cluster, "node-2", watch_port=0, unit_dir=str(directory), config_dir=config_dir)
+        self.node_state = "active"
         self.enabled: set[str] = set()
         self.loaded: dict[str, bytes] = {}
         self.running: dict[str, bytes] = {}
@@ -57,7 +58,8 @@ class FakeHost:
     def __call__(self, argv: t.Sequence[str], *, timeout: float = 60, stdin: str | None = None) -> Result:
         verb, units = argv[1], [word for word in argv if word.startswith("evnode-")]
         if verb == "show":
-            return Result(0, "\n".join(map(self._show, units)), "")
+            node = f"ActiveState={self.node_state}\n"
+            return Result(0, "\n".join(map(self._show, units)) or node, "")
         self.before_command()
         self.commands.append([verb, *units])
         if verb in ("enable", "daemon-reload"):

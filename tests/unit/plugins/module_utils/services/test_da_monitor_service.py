@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.config import MonitorConfig
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair.config import MonitorConfig
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import member_services, watch_service
 from tests.unit.plugins.module_utils.services.fake_host import FakeHost
 
@@ -31,12 +31,12 @@ def test_the_monitor_tests_the_access_only_for_metrics_and_is_removed_with_the_c
 
 def test_the_repair_unit_can_write_only_the_directory_of_the_start_height(host: FakeHost) -> None:
     host.install()
-    settings = {"CapabilityBoundingSet=", "ProtectSystem=strict", "ReadWritePaths=-/etc/evnode-ha/chain/raft"}
+    settings = {
+        "CapabilityBoundingSet=",
+        "ProtectSystem=strict",
+        f"ReadWritePaths=-{host.member.config_dir}/chain/raft",
+    }
     assert settings <= set(host.path("repair").read_text().splitlines())
-
-
-def test_the_monitor_starts_under_the_unit_of_an_earlier_release() -> None:
-    assert MonitorConfig.parse("chain") == MonitorConfig("chain", rpc_address="", has_metrics=True)
 
 
 @pytest.mark.parametrize(("is_on", "has_forced_inclusion"), [(True, False), (True, True), (False, False)])

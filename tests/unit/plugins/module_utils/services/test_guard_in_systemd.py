@@ -75,7 +75,7 @@ class Host:
         raft.mkdir(mode=0o700)
         (raft / "raft-log.db").write_bytes(log_of([entry(0, block(205), term=1)]))
         os.chown(raft, CHAIN, CHAIN)
-        (machine.root / "home/chain/data.store").mkdir()
+        (machine.root / "home/chain/data.member").mkdir()
 
     def start_units(self) -> None:
         self.machine.boot()

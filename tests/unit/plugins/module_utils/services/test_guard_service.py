@@ -36,7 +36,7 @@ def test_only_the_guard_starts_before_the_node(host: FakeHost) -> None:
 def test_the_guard_knows_the_block_store_and_the_mode(host: FakeHost) -> None:
     host.install()
     config = GuardConfig(**host.read_config("guard"))
-    assert (config.store, config.mode_link) == ("/home/chain/data.store", "/etc/evnode-ha/chain/current")
+    assert (config.store, config.mode_link) == ("/home/chain/data.member", f"{host.member.config_dir}/chain/current")
 
 
 def test_the_zipapp_reports_its_version_under_a_unit_of_0b49b61(host: FakeHost) -> None:

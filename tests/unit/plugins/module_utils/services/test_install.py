@@ -9,14 +9,16 @@ from __future__ import annotations
 import contextlib
 import itertools
 import typing as t
+from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import member_services
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import member_services, mounts
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import files
 from tests.unit.plugins.module_utils.services.fake_host import Crash, FakeHost
 
 GUARD, WATCH = "evnode-guard-chain.service", "evnode-watch-chain.service"
+DRAIN = "evnode-drain-chain.service"
 
 
 def downgrade(host: FakeHost, kind: str, suffixes: t.Sequence[str] = ("pyz", "service")) -> None:
@@ -33,7 +35,7 @@ def test_check_mode_predicts_the_changes_and_a_second_run_has_none(host: FakeHos
     assert (host.commands, list(host.directory.iterdir())) == ([], [])
     assert host.install() == predicted
     others = {"evnode-gone-chain.path", "evnode-da-chain.service", "evnode-repair-chain.path"}
-    assert host.enabled == host.running.keys() == {GUARD, WATCH, *others}
+    assert host.enabled == host.running.keys() == {GUARD, WATCH, DRAIN, *others}
     host.commands.clear()
     assert host.install() == [] == host.commands
 
@@ -110,6 +112,15 @@ def test_a_disabled_service_that_is_running_is_restarted_but_not_enabled(host: F
     assert host.running == expected and GUARD not in host.enabled
 
 
+def test_the_drain_service_of_a_stopped_node_is_enabled_and_waits_for_its_start(host: FakeHost) -> None:
+    host.node_state = "inactive"
+    host.install()
+    assert DRAIN in host.enabled and DRAIN not in host.running
+    assert host.install() == []
+    host.node_state = "active"
+    assert host.install() == [f"start {DRAIN}"]
+
+
 def test_a_masked_service_stays_masked(host: FakeHost) -> None:
     host.path("watch").symlink_to("/dev/null")
     host.install()
@@ -119,7 +130,8 @@ def test_a_masked_service_stays_masked(host: FakeHost) -> None:
 def test_all_services_are_removed_together(host: FakeHost) -> None:
     host.install()
     predicted = member_services.remove(host.member, check=True, run=host)
-    assert len(predicted) == 10 == len(list(host.directory.iterdir()))
+    records = Path(host.member.config_dir).glob("*/*")
+    assert len(predicted) == 15 == len([*host.directory.iterdir(), *Path(mounts.MOUNTS_UNITS).glob("*/*"), *records])
     assert member_services.remove(host.member, check=False, run=host) == predicted
     assert not list(host.directory.iterdir()) and not host.running
 

@@ -2,20 +2,20 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The settings are read back from the units that this and earlier releases write."""
+"""The settings are read back from the record that the installation writes."""
 
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import installed
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts.installed import read_installed_settings
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import client_proxy
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy import client_proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import da_monitor_service, watch_service
 
 
 @pytest.fixture
 def read(host, monkeypatch):
     monkeypatch.setattr(client_proxy, "PROXY_DIR", str(host.directory))
-    return lambda: read_installed_settings("chain", str(host.directory))
+    return lambda: read_installed_settings("chain", str(host.directory), host.member.config_dir)
 
 
 @pytest.mark.parametrize(("self_repair", "port"), [(False, 0), (False, 9310), (True, 9320)])
@@ -31,21 +31,12 @@ def test_current_units(host, read, monkeypatch, self_repair, port):
     assert (read()["has_services"], read()["repair_intake_ports"]) == (True, [80] if self_repair else [])
 
 
-def test_units_of_earlier_releases(host, read):
-    start = "[Service]\nExecStart=/usr/bin/python3 -I /usr/local/lib/service.pyz"
-    host.path("watch").write_text(start + """ '{"listen": "10.0.0.1", "port": 9400}'\n""")
-    host.path("da").write_text(f"{start} chain\n")
-    (host.directory / "chain").mkdir()
-    (host.directory / "chain" / "proxy.json").touch()
-    assert (
-        read().items()
-        >= {"client_proxy": True, "local_filters": False, "self_repair": False, "watch_port": 9400}.items()
-    )
-
-
-@pytest.mark.parametrize("damaged", [b"", b"\xff", b"[Service]\nExecStart=/bin/sleep 5"])
-def test_a_damaged_unit_has_no_setting_and_a_masked_one_cannot_get_any(host, read, damaged):
-    host.path("watch").write_bytes(damaged)
+def test_a_deleted_unit_has_no_setting_and_a_masked_one_cannot_get_any(host, read, monkeypatch):
+    monkeypatch.setattr(watch_service, "wait_for_http", lambda *_arguments: None)
+    host.member = host.member._replace(watch_port=9310)
+    host.install()
+    for kind in ("watch", "da"):
+        host.path(kind).unlink()
     host.path("da").symlink_to("/dev/null")
     assert (
         read().items() >= {"client_proxy": False, "local_filters": False, "self_repair": None, "watch_port": 0}.items()

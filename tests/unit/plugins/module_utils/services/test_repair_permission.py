@@ -2,7 +2,7 @@
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
 
-"""The repair unit may touch an operator's execution client only while the inventory names it."""
+"""The repair unit gets the execution client's unit, and the capability to read its files."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ import shlex
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.config import MonitorConfig
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.member import Client
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair.config import MonitorConfig
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._services import da_monitor_service, watch_service
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_secrets
 from tests.unit.plugins.module_utils.services.fake_host import FakeHost
@@ -23,23 +23,17 @@ def install(host: FakeHost, client: Client | None) -> tuple[str | None, bool]:
     host.member = host.member._replace(self_repair=True, watch_port=9310, client=client)
     host.install()
     text = host.path("repair").read_text()
-    repair = MonitorConfig.parse(shlex.split(text.partition("ExecStart=")[2].splitlines()[0])[-2]).repair
+    repair = MonitorConfig(**json.loads(shlex.split(text.partition("ExecStart=")[2].splitlines()[0])[-2])).repair
     assert repair
     return repair.client_unit, "CAP_DAC_READ_SEARCH" in text
 
 
-def test_the_setting_grants_and_withdraws_the_permission(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_capability_comes_and_goes_with_the_client(host: FakeHost, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch_service, "wait_for_http", lambda *_arguments: None)
     monkeypatch.setattr(da_monitor_service, "list_start_files", lambda _member: {})
     assert install(host, None) == (None, False)
     assert install(host, Client("reth@main", "http://127.0.0.1:8545")) == ("reth@main", True)
     assert install(host, None) == (None, False)
-
-
-def test_the_unit_of_an_earlier_release_names_no_client() -> None:
-    fields = {"name": "a", "profile": {}, "members": [], "watch_port": 9310, "intake_ports": [], "start_files": []}
-    repair = MonitorConfig.parse(json.dumps({"unit": "chain", "self_repair": fields})).repair
-    assert repair and repair.client_unit is None
 
 
 def test_an_environment_file_in_the_clients_home_does_not_fail_the_repair(monkeypatch: pytest.MonkeyPatch) -> None:

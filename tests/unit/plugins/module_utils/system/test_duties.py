@@ -10,8 +10,8 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import service as da_monitor
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import protections
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair import service as da_monitor
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import duties
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.daemon import Watchdog
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
@@ -84,7 +84,7 @@ def test_the_da_monitor_continues_and_does_not_quote_an_unknown_error(guard, mon
     monkeypatch.setattr(guard, "start", int)
     replaced = {"read_proxy_variables": read, "Watchdog": lambda _s: guard, "start_logging": str}
     with mock.patch.multiple(da_monitor, **replaced), pytest.raises(KeyboardInterrupt):
-        da_monitor.main(["chain"])
+        da_monitor.main(['{"unit": "chain"}'])
     guard.errors.publish()
     assert duties.read_failed_duties("guard", "chain") == {"DA probe": "ValueError"}
     assert "in poll" in caplog.text and "s3cret" not in caplog.text

@@ -61,13 +61,12 @@ def test_failure_to_close_or_open_ports_is_an_error_with_a_remedy(commands):
 
 
 @pytest.mark.skipif(os.geteuid() != 0 or not shutil.which("nft"), reason="needs root and nft")
-def test_each_unit_has_its_own_table_and_the_legacy_table_is_removed_too():
+def test_each_unit_has_its_own_table():
     units = ["evnode-testnet-a", "evnode-testnet-b", "evnode_testnet_a", f"{'long-' * 20}a", f"{'long-' * 20}b"]
     tables = [intake_table(unit) for unit in units]
     with isolated_network("127.0.0.2"):
         for table in tables:
             close_intake([9090], table)
-        run_command(["nft", "add", "table", "inet", "evnode_ha_evnode_testnet"])
         open_intake(tables[0])
         left = run_command(["nft", "list", "tables", "inet"]).stdout.split()
         open_intake(tables[0])

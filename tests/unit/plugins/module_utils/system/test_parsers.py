@@ -80,7 +80,7 @@ def parse_process(data: bytes, directory: Path) -> None:
     (directory / "7/cgroup").write_bytes(b"0::/user.slice/user@9.service/" + name + b"\n")
     assert procfs.credentials(7, str(directory)) == (9, 8, (7,))
     assert procfs.stat_fields(f"{directory}/7/stat") == ["S", "1"]
-    assert read_cgroup(f"{directory}/7/cgroup").user_id == 9
+    assert read_cgroup(7, str(directory)).user_id == 9
 
 
 PARSERS: dict[str, tuple[t.Callable[[bytes, Path], None], bytes]] = {
@@ -141,7 +141,7 @@ def bounded() -> t.Iterator[None]:
 def test_mutated_input_is_parsed_or_refused(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     parse, sample = PARSERS[name]
     # A read allocates its limit, without touching it.
-    monkeypatch.setitem(procfs.read_bytes.__kwdefaults__, "max_bytes", 1 << 20)
+    monkeypatch.setitem(procfs.read_entry.__kwdefaults__, "max_bytes", 1 << 20)
     parse(sample, tmp_path)
     for seed in range(MUTATIONS):
         data = mutated(sample, random.Random(seed))

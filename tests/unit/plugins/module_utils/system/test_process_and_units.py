@@ -56,6 +56,14 @@ def test_a_process_is_killed_at_the_deadline_with_or_without_output(run_python, 
         run_python(f"import time\n{program}", timeout=0.2)
 
 
+def test_a_timeout_names_the_unit_that_systemctl_waited_for(tmp_path, monkeypatch):
+    (tmp_path / "systemctl").write_text("#!/bin/sh\nexec sleep 60\n")
+    (tmp_path / "systemctl").chmod(0o755)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(HaError, match=r"systemctl stop reth\.service timed out after 0\.2 s"):
+        systemd.stop("reth.service", timeout=0.2)
+
+
 @pytest.mark.parametrize("end", ["", "while True: print('x' * 65536)"], ids=["by-itself", "at-a-limit"])
 def test_child_processes_are_killed_with_their_parent(run_python, tmp_path, end):
     number = tmp_path / "pid"

@@ -53,9 +53,10 @@ def test_a_file_that_a_supplementary_group_can_replace_is_not_read_as_root(
     assert exposure and exposure.reason == f"group 61010 can write to {shared}"
 
 
-# Accounts that are not a node's: an execution client on a new host, an old sequencer, and its new unit. The last one
-# reads with fewer privileges than the node has.
+# Accounts that are not a node's: an execution client in a backup or on a new host, an old sequencer, and its new unit.
+# The last one reads with fewer privileges than the node has.
 OTHERS = re.compile(
+    r"_backup/restore_execution\.py: account\(saved\.|_backup/software\.py: account\(client\.|"
     r"_execution_client/install\.py|_adopt/\w+\.py|_node/signer\.py|_system/service_account\.py|peer_id_info\.py"
 )
 

@@ -21,6 +21,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.as_acc
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import STATE_DIR
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import (
     UntrustedPathError,
+    is_within,
     join,
     require_trusted,
     with_suffix,
@@ -54,3 +55,11 @@ def test_a_callback_has_root_only_for_a_path_that_the_account_cannot_redirect(pu
     assert with_rights_for(path, chain, lambda _path: os.geteuid()) == 0
     shutil.chown(public_dir, CHAIN_USER)
     assert with_rights_for(path, chain, lambda _path: os.geteuid()) == uid
+
+
+@pytest.mark.parametrize(
+    ("path", "directory", "expected"),
+    [("/a", "/a", True), ("/a/b", "/a/", True), ("/a", "/", True), ("/ab", "/a", False), ("/a", "/a/b", False)],
+)
+def test_a_directory_contains_itself_but_not_a_longer_name(path: str, directory: str, expected: bool) -> None:
+    assert is_within(path, directory) is expected

@@ -9,11 +9,12 @@ from unittest import mock
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._records.node import RAFT_STATE, RaftState
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import arming, leader
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.arming import ArmedDuty
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 
-FIRST, FINAL = '{"finalized": false}', '{"finalized": true}'
+FIRST, FINAL = (RAFT_STATE.encode(RaftState(is_final, 60, False, 1)).decode() for is_final in (False, True))
 
 
 class Host:

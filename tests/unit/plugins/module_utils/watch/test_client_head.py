@@ -11,9 +11,9 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.client_proxy import Proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.execution import DownError, ExecutionError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.client_proxy import Proxy
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import client_head, client_routes, http_server
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 

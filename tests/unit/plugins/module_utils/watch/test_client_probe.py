@@ -12,7 +12,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor.members import parse_cluster
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair.members import parse_cluster
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import (
     client_probe,
     http_server,
@@ -56,7 +56,7 @@ class Application:
 @pytest.fixture
 def application(fake_clock, monkeypatch):
     fake = Application(fake_clock)
-    monkeypatch.setattr(client_probe, "read_proxy", lambda _unit: SimpleNamespace(uid=1, ports=[9090]))
+    monkeypatch.setattr(client_probe, "read_current_proxy", lambda _unit: SimpleNamespace(uid=1, ports=[9090]))
     monkeypatch.setattr(fake.probe, "_is_hold_planned", lambda _proxy: fake.is_drained)
     monkeypatch.setattr(metrics, "is_serving", lambda _unit: True)
     return fake

@@ -27,17 +27,20 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import guard_state
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.history import Fork, History, HistoryRecord
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.header_hash import header_hash
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.http_client import request
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import NodeClient
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._proxy.service_probe import PADDING
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.wait import wait_until
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import http_server, metrics
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import http_server, link_probe, metrics
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 
 
 @pytest.fixture
 def make_config(recorded_node, monkeypatch):
-    monkeypatch.setattr(metrics, "query_member", lambda _address: RaftMember("node-1", "10.0.0.1:5001", 3, 70))
+    member = RaftMember("node-1", "10.0.0.1:5001", 3, 70)
+    monkeypatch.setattr(metrics, "query_member", lambda _address, **_timeout: member)
 
     def of(kind: str, **more: t.Any) -> WatchConfig:
         return WatchConfig("127.0.0.1", 0, recorded_node(kind).address, "10.0.0.1:5001", **more)
@@ -105,6 +108,12 @@ def test_a_node_is_in_sync_if_it_has_about_the_blocks_of_its_log(make_config, ge
         height = NodeClient(config.rpc_address, timeout=60).state()["height"]
         guard_state.publish_height(str(tmp_path), guard_state.LOGGED_HEIGHT, height + lag)
     assert get(config, "/in-sync") == (status, "in sync\n" if status == 200 else "not in sync\n")
+
+
+def test_large_packets_can_be_exchanged_with_the_service(service, make_config):
+    url = f"http://127.0.0.1:{service(make_config('raft'))[1]}{link_probe.LARGE_ROUTE}"
+    reply = request(url, headers=PADDING, timeout=60)
+    assert reply.status == 200 and len(reply.body) > 9000
 
 
 def test_a_node_that_does_not_respond_is_not_in_sync(get, serve, tmp_path, monkeypatch):

@@ -8,7 +8,11 @@ from __future__ import annotations
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import (
+    RaftMember,
+    RaftProbeError,
+    RaftTimeoutError,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import fast_failover
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.fast_failover import (
@@ -47,6 +51,8 @@ class Cluster:
         self.logs = {**dict.fromkeys(self.members, 70), **(logs or {})}
         self.elections, self.elected_at, self.disconnect, self.elected = [], 0.0, set(), "node-2"
         self.pre_votes = []
+        self.flushing = set()
+        """Members that are running, but answer no request after ``DIES_S``."""
 
     def name(self, address):
         return next(name for name, other in self.members.items() if other == address)
@@ -59,7 +65,15 @@ class Cluster:
             raise RpcError("refused", "down")
         return int(self.clock.now if self.grows else min(self.clock.now, DIES_S))
 
-    def responds(self, address, _timeout_s):
+    def check_running(self, address, **_timeout):
+        if not self._responds(address):
+            raise RaftProbeError("down")
+
+    def _wait_for_disk(self, address):
+        if self.clock.now > DIES_S and self.name(address) in self.flushing:
+            raise RaftTimeoutError("no answer")
+
+    def _responds(self, address):
         if self.clock.now < self.slow_until:
             self.clock.sleep(0.4)
         if self.clock.now > DIES_S and self.lost_packets:
@@ -81,6 +95,7 @@ class Cluster:
 
     def has_no_leader(self, address, node_id):
         assert node_id in self.members
+        self._wait_for_disk(address)
         self.pre_votes.append(self.clock.now - DIES_S)
         return self._follows(address) is None
 
@@ -89,6 +104,7 @@ class Cluster:
         self.elected_at = max(self.elected_at, self.clock.now + 0.1)
 
     def ask(self, address, **_timeout):
+        self._wait_for_disk(address)
         if not self._is_there(address):
             raise RaftProbeError("down")
         if self.clock.now < DIES_S:
@@ -103,9 +119,8 @@ class Cluster:
 def attach(cluster, monkeypatch, name="node-2", *, is_lazy=False):
     """Return the FailoverMonitor of one member, connected to the simulated cluster."""
     monkeypatch.setattr(fast_failover, "query_member", cluster.ask)
-    for function in ("has_leader", "has_no_leader"):
+    for function in ("check_running", "has_leader", "has_no_leader"):
         monkeypatch.setattr(fast_failover, function, getattr(cluster, function))
-    monkeypatch.setattr(fast_failover, "_responds", cluster.responds)
     for function in ("trigger_election", "retrigger_election"):
         monkeypatch.setattr(fast_failover, function, cluster.start_election)
     return FailoverMonitor(
@@ -295,3 +310,40 @@ def test_polling_continues_while_there_is_no_leader(fake_clock, monkeypatch):
     cluster = Cluster(fake_clock, ("node-1", "node-3", "node-4"), leader=None)
     poll(attach(cluster, monkeypatch, is_lazy=True), fake_clock, 60)
     assert max(cluster.pre_votes) > 55
+
+
+@pytest.mark.parametrize("is_lazy", [False, True])
+@pytest.mark.parametrize(
+    ("name", "flushing"), [("node-2", {"node-1"}), ("node-1", {"node-2", "node-3"})], ids=["leader", "followers"]
+)
+def test_a_member_that_waits_for_its_disk_is_not_dead(fake_clock, monkeypatch, name, flushing, is_lazy):
+    """With a block time for each flush, a block takes 12 s."""
+    cluster = Cluster(fake_clock, ())
+    cluster.flushing = flushing
+    poll(attach(cluster, monkeypatch, name, is_lazy=is_lazy), fake_clock, 18)
+    assert (cluster.elections, cluster.disconnect) == ([], set())
+
+
+def test_a_leader_whose_disk_hangs_is_replaced(fake_clock, monkeypatch):
+    cluster = Cluster(fake_clock, ())
+    cluster.flushing = {"node-1"}
+    poll(attach(cluster, monkeypatch), fake_clock, 25)
+    assert len(cluster.elections) == 1
+
+
+def test_slow_blocks_do_not_add_up_to_a_disk_that_hangs(fake_clock, monkeypatch):
+    cluster = Cluster(fake_clock, ())
+    cluster.flushing = {"node-1"}
+    cluster.poll_height = cluster.logged_height = lambda: 1 + int(fake_clock.now / 6)
+    poll(attach(cluster, monkeypatch), fake_clock, 300)
+    assert cluster.elections == []
+
+
+def test_a_slow_leader_that_dies_is_replaced_at_once(fake_clock, monkeypatch):
+    cluster = Cluster(fake_clock, ())
+    cluster.flushing = {"node-1"}
+    monitor = attach(cluster, monkeypatch)
+    poll(monitor, fake_clock, 10)
+    cluster.gone.add("node-1")
+    poll(monitor, fake_clock, 10 + 3 * POLL_INTERVAL_S)
+    assert len(cluster.elections) == 1

@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import threading
 import time
 from types import SimpleNamespace
 
@@ -13,13 +14,19 @@ import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.guard_state import (
     CLEARED_TERM,
+    LOGGED_HEIGHT,
     PRODUCING_TERM,
     publish_height,
 )
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftProbeError
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import (
+    RaftProbeError,
+    RaftTimeoutError,
+)
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import leader
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
+
+HOUR_NS = 3600 * 10**9
 
 
 @pytest.fixture
@@ -27,10 +34,12 @@ def node(monkeypatch, tmp_path):
     node = SimpleNamespace(term=3, block_ns=0, state=dict, raft_node=lambda: {"is_leader": True})
     node.node_id, node.has_no_leader = "a", False
     monkeypatch.setattr(leader, "has_no_leader", lambda *_arguments, **_timeout: node.has_no_leader)
+    node.height, node.poll_height = 100, lambda: node.height
     node.block = lambda _height: {"time_ns": node.block_ns}
-    for name in ("NodeClient", "query_member"):
+    for name in ("NodeClient", "query_member", "check_running"):
         monkeypatch.setattr(leader, name, lambda *_address, **_timeout: node)
     monkeypatch.setattr(leader, "guard_directory", lambda _unit: str(tmp_path))
+    monkeypatch.setattr(leader, "_TIMEOUT_S", 60)
     return node
 
 
@@ -62,7 +71,35 @@ def test_a_new_leader_that_stays_at_its_pending_limit_gets_clients_once_it_is_cl
 def test_a_leader_without_a_guard_gets_no_clients_before_its_first_block(node, tmp_path):
     accepts = route(tmp_path, "raft", waits_for_block=True).accepts_clients
     assert not accepts()
-    node.block_ns = time.time_ns() + 1
+    node.height += 1
+    assert not accepts(), "this can be the last block of its predecessor"
+    node.height += 1
+    assert accepts()
+
+
+@pytest.mark.parametrize("raft_logs", [None, {"cluster": 1}])
+def test_a_block_from_the_future_is_not_that_of_the_new_leader(node, tmp_path, raft_logs):
+    node.block_ns = time.time_ns() + HOUR_NS
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    accepts = route(tmp_path, "raft", raft_logs=raft_logs, waits_for_block=True).accepts_clients
+    assert not accepts() and not accepts()
+
+
+def test_a_leader_that_catches_up_has_not_produced_those_blocks(node, tmp_path):
+    publish_height(str(tmp_path), LOGGED_HEIGHT, 150)
+    accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}, waits_for_block=True).accepts_clients
+    for node.height in (100, 150):
+        assert not accepts()
+    node.height = 151
+    assert accepts()
+
+
+def test_a_lazy_leader_gets_no_clients_while_it_waits_for_the_time_of_the_newest_block(node, tmp_path):
+    node.block_ns = time.time_ns() + HOUR_NS
+    publish_height(str(tmp_path), CLEARED_TERM, 3)
+    accepts = route(tmp_path, "raft", raft_logs={"cluster": 1}).accepts_clients
+    assert not accepts()
+    node.block_ns -= HOUR_NS
     assert accepts()
 
 
@@ -89,7 +126,7 @@ def test_a_lazy_leader_waits_for_its_guard_or_its_first_block(node, tmp_path):
     assert accepts(), "an idle lazy chain has no block"
     node.term = 5
     assert not accepts()
-    node.block_ns = time.time_ns() + 1
+    node.height += 2
     assert accepts()
 
 
@@ -141,8 +178,57 @@ def test_a_slow_leader_keeps_its_clients_for_a_bounded_time(slow_leader, monkeyp
 
 
 def test_a_frozen_leader_loses_its_clients(slow_leader, monkeypatch):
-    monkeypatch.setattr(leader, "query_member", fail(RaftProbeError("silent")))
+    monkeypatch.setattr(leader, "check_running", fail(RaftTimeoutError("silent")))
     assert not slow_leader()
+
+
+@pytest.fixture
+def disk(node, tmp_path, monkeypatch):
+    """A leader with clients, whose Raft port then waits until ``finish`` is called."""
+    publish_height(str(tmp_path), PRODUCING_TERM, 3)
+    leader_route = route(tmp_path, "raft", raft_logs={"cluster": 1}, waits_for_block=True)
+    assert leader_route.accepts_clients()
+    flushed, errors = threading.Semaphore(0), []
+
+    def query(*_address, **_timeout):
+        assert flushed.acquire(timeout=60)
+        if errors:
+            raise errors.pop()
+        return SimpleNamespace(**vars(node))
+
+    def finish(*error):
+        errors.extend(error)
+        flushed.release()
+        leader_route._raft._request.exception(60)
+
+    monkeypatch.setattr(leader, "query_member", query)
+    monkeypatch.setattr(leader, "has_no_leader", fail(RaftTimeoutError("no answer")))
+    monkeypatch.setattr(leader, "_TIMEOUT_S", 0)
+    yield SimpleNamespace(accepts=leader_route.accepts_clients, finish=finish)
+    flushed.release(10)
+
+
+def test_a_leader_keeps_its_clients_while_it_waits_for_its_disk(node, disk):
+    assert disk.accepts() and disk.accepts()
+    disk.finish()
+    assert disk.accepts()
+    node.raft_node = fail(RpcError("timeout", "slow"))
+    assert disk.accepts(), "its RPC is slow too"
+
+
+def test_a_leader_whose_disk_hangs_loses_its_clients_until_it_responds(disk):
+    assert disk.accepts()
+    disk.finish(RaftTimeoutError("no answer"))
+    assert not disk.accepts() and not disk.accepts()
+    disk.finish()
+    assert disk.accepts()
+
+
+def test_a_late_response_still_reveals_a_new_term(node, disk):
+    assert disk.accepts()
+    node.term = 4
+    disk.finish()
+    assert not disk.accepts()
 
 
 def test_a_slow_single_sequencer_keeps_its_clients_until_the_cutover(node, tmp_path):

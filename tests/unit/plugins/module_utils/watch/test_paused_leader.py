@@ -12,10 +12,10 @@ from types import SimpleNamespace
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da_monitor import pause_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import da_client
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.pending_limit import is_reached, limit_of
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._self_repair import pause_probe
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import paused_leader, stalled_leader
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch.config import WatchConfig
 from tests.unit.plugins.module_utils.watch.test_stalled_leader import FakeMember

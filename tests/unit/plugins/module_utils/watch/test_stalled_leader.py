@@ -11,7 +11,7 @@ from unittest import mock
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member import successor as successor_module
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._election import successor as successor_module
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.raft_probe import RaftMember, RaftProbeError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc import RpcError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._watch import stalled_leader
@@ -136,7 +136,7 @@ def test_the_member_with_the_longest_raft_log_is_asked(run_monitor, fake_clock):
 @pytest.mark.parametrize("fault", ["restarted", "lags"])
 def test_a_broken_member_is_not_asked_although_its_log_is_the_longest(run_monitor, fake_clock, monkeypatch, fault):
     responses = [RaftProbeError("down") if fault == "restarted" else None, None]
-    monkeypatch.setattr(successor_module, "query_member", mock.Mock(side_effect=responses))
+    monkeypatch.setattr(successor_module, "check_running", mock.Mock(side_effect=responses))
     monkeypatch.setattr(
         successor_module, "request", lambda url, **_limits: mock.Mock(status=503 if "node-2" in url else 200)
     )
@@ -273,3 +273,36 @@ def test_a_leader_that_gets_clients_at_the_last_moment_is_not_replaced_with_thei
         return 100
 
     assert [at for at, _successor in run_monitor(FakeMember(fake_clock, height), 20, admission=admission)] == [16]
+
+
+@pytest.fixture
+def write_log(fake_clock, monkeypatch, run_monitor):
+    """Let the Raft log grow by one entry every ``entry_s``. The members in ``busy`` do not respond."""
+
+    def call(entry_s, busy=()):
+        def ask(address):
+            if address in busy:
+                raise RaftProbeError("no answer")
+            return RaftMember(address, address, 1, 300 + int(fake_clock.now / entry_s))
+
+        monkeypatch.setattr(stalled_leader, "query_member", ask)
+
+    return call
+
+
+@pytest.mark.parametrize("busy", [(), ("node-1:1",)], ids=["own port responds", "own port waits for the disk"])
+@pytest.mark.parametrize("entry_s", [2.4, 4, 6])
+def test_the_first_slow_block_causes_no_election(run_monitor, write_log, fake_clock, entry_s, busy):
+    write_log(entry_s, busy)
+    member = FakeMember(fake_clock, lambda now: 100 + int(now / (3 * entry_s)))
+    assert run_monitor(member, 300, has_client=False, raft_address="node-1:1") == []
+
+
+@pytest.mark.parametrize(
+    ("entry_s", "change", "within_s"),
+    [(math.inf, {}, 9), (1, {}, 14), (1, {"client": None}, 4)],
+    ids=["its disk hangs", "it writes only barriers", "its client hangs"],
+)
+def test_a_stall_is_no_slow_disk(run_monitor, write_log, fake_clock, entry_s, change, within_s):
+    write_log(entry_s)
+    assert run_monitor(FakeMember(fake_clock, **change), within_s, raft_address="node-1:1")

@@ -10,7 +10,7 @@ import typing as t
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.client import client_unit
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.client_unit import find_copied_unit
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete_variables
 
@@ -29,4 +29,4 @@ def inventory(**chain: t.Any) -> Run:
     ("seed", "execution", "unit"), [("copy", {"url": "x"}, "reth"), ("copy", None, ""), ("follow", {"url": "x"}, "")]
 )
 def test_only_a_copied_chain_with_a_client_needs_the_clients_unit(seed: str, execution: t.Any, unit: str) -> None:
-    assert client_unit(inventory(seed=seed, sequencer={"execution": execution})) == unit
+    assert find_copied_unit(inventory(seed=seed, sequencer={"execution": execution})) == (unit or None)

@@ -42,7 +42,9 @@ class Playbook:
         shutil.copytree(playbook.CHECKOUT / "plugins", plugins, ignore=shutil.ignore_patterns("__pycache__"))
         for name, old, new in (
             ("module_utils/_system/paths.py", '"/run/evnode-ha"', f'"{directory}/run"'),
-            ("module_utils/_system/lock.py", "RENEWAL_INTERVAL_S = 20", "RENEWAL_INTERVAL_S = 1"),
+            ("module_utils/_system/paths.py", '"/var/lib/evnode-ha"', f'"{directory}/state"'),
+            ("module_utils/_system/paths.py", '"/etc/evnode-', f'"{directory}/etc-'),
+            ("module_utils/_records/lock.py", "RENEWAL_INTERVAL_S = 20", "RENEWAL_INTERVAL_S = 1"),
             ("plugin_utils/_action/leases.py", "2 * RENEWAL_INTERVAL_S", "600"),
         ):
             text = (plugins / name).read_text()

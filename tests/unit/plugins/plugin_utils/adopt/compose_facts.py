@@ -14,7 +14,11 @@ import yaml
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import origin
 
-PROJECT: dict[str, Any] = {"compose_files": ("docker-compose.yml",), "compose_directory": "/srv/chain"}
+PROJECT: dict[str, Any] = {
+    "compose_files": ("docker-compose.yml",),
+    "compose_directory": "/srv/chain",
+    "compose_project": "chain",
+}
 
 
 def binding(port: int, host_port: int, address: str = "0.0.0.0", *, changes: bool = False) -> dict[str, Any]:
@@ -39,11 +43,25 @@ def neighbour(
 ) -> dict[str, Any]:
     """Without a ``directory``, it belongs to no Compose project."""
     project = {**PROJECT, "compose_directory": directory, "compose_service": service} if directory else {}
+    project |= {"compose_project": directory.rpartition("/")[2] or None}
     container = dataclasses.asdict(origin.Container("f00d", "docker", None, name=name or service, **project))
     return {
         "container": {**container, "published_ports": list(ports)}, "names": [service], "connected_ports": [],
         "variables": {}, "arguments": [], "extra_hosts": [], "programs": [], **changes,
     }  # fmt: skip
+
+
+def compose_facts(*containers: dict[str, Any]) -> dict[str, Any]:
+    """The projects of these containers, each of which is named after its directory."""
+    projects: dict[str, Any] = {}
+    for container in (each for each in containers if each["compose_service"]):
+        directory = container["compose_directory"]
+        files, path = [f"{directory}/docker-compose.yml"], f"{directory}/docker-compose.override.yml"
+        name = container["compose_project"]
+        project = {"name": name, "directory": directory, "files": files, "path": path, "env_files": [], "login_uid": 0}
+        state = {"project": project, "block": "", "problem": None, "outdated": [], "containers": {}}
+        projects.setdefault(name, state)["containers"][container["compose_service"]] = container
+    return {"projects": projects, "undo": [], "sequencer": None, "peers": [], "is_unfinished": False}
 
 
 def parse_blocks(output: Any) -> dict[str, Any]:

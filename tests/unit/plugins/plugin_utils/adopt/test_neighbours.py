@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import subprocess
 from pathlib import Path
 from typing import Any
 
@@ -82,10 +83,10 @@ def test_a_similar_address_is_no_connection(text: str) -> None:
 
 
 def test_a_port_of_another_container_is_never_taken() -> None:
-    faucet = other(variables={"RPC": "http://reth:8545/$x"})
+    faucet = other(variables={"RPC": "http://reth:8545/?a=$x"})
     assert parse_blocks(refuse(stack(faucet, taken=(8545,)))) == {
         SEQUENCER: {"reth": {"ports": ["127.0.0.1:8547:8545", "172.17.0.1:8547:8545"]}},
-        OTHER: {"app": {"environment": {"RPC": "http://172.17.0.1:8547/$$x"}}},
+        OTHER: {"app": {"environment": {"RPC": "http://172.17.0.1:8547/?a=$$x"}}},
     }
     ports = (binding(8545, 8547, "127.0.0.1"), binding(8545, 8547, "172.17.0.1"))
     plan = _adopt.plan(stack(other(), ports=ports, taken=(8545,)), TARGET, "adopted")
@@ -98,6 +99,7 @@ def test_a_port_of_another_container_is_never_taken() -> None:
     "seen",
     [
         {"variables": {"RPC": "http://user:s3cr3t@172.18.0.3:8545"}},
+        {"variables": {"RPC": "http://172.18.0.3:8545/s3cr3t"}},
         {"arguments": ["172.18.0.3:8545"]},
         {"connected_ports": [8545], "extra_hosts": ["reth"]},
     ],
@@ -142,7 +144,36 @@ def test_a_full_node_reconnects_after_its_start_if_it_can(api: str, *, has_curl:
     script = RECONNECT_SCRIPT.replace("PORT", "9545").replace("$", "$$")
     wrapper = ["sh", "-c", script] if reconnects else []
     assert parse_blocks(refusal)[OTHER]["app"]["entrypoint"] == [*wrapper, "/usr/bin/ev-reth"]
-    assert ("Send no transactions to app" in refusal) is not reconnects
+    assert "Send no transactions to app" in refusal and ("keep them to itself" in refusal) is not reconnects
+
+
+def test_a_reth_without_the_idle_flag_gets_neither_it_nor_the_script_but_the_warning() -> None:
+    peer = full_node("--http", "--http.api=all", "--trusted-peers=enode://ab@reth:30303", has_curl=True)
+    peer["programs"][0]["has_idle_flag"] = False
+    refusal = refuse(stack(peer))
+    service = parse_blocks(refusal)[OTHER]["app"]
+    assert service["entrypoint"] == ["/usr/bin/ev-reth"] and IDLE not in service["command"]
+    assert "Send no transactions to app" in refusal and "keep them to itself" in refusal
+
+
+@pytest.mark.parametrize("has_flag", [False, True])
+def test_the_override_in_the_manual_passes_the_idle_flag_only_to_a_binary_that_has_it(tmp_path, has_flag) -> None:
+    manual = (Path(__file__).parents[5] / "docs" / "migrate" / "full-nodes.md").read_text(encoding="utf-8")
+    override = yaml.safe_load(manual.split("```yaml\n")[1].partition("```")[0])
+    entrypoint = [word.replace("$$", "$") for word in override["services"]["ev-reth-fullnode"]["entrypoint"]]
+    for name, script in {"ev-reth": f'echo "$@" # {IDLE * has_flag}', "curl": "", "sleep": ""}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    started = subprocess.check_output([*entrypoint, "node"], env={"PATH": f"{tmp_path}:/usr/bin:/bin"}, text=True)
+    assert started.split() == ["node", "--trusted-peers=ENODES", *[IDLE] * has_flag]
+
+
+def test_the_firewall_has_to_admit_the_containers_before_their_change_and_after_the_move() -> None:
+    refusal = refuse(stack(other(connected_ports=[8545])))
+    assert refusal.index("ufw allow in on br-+ to any proto tcp port 8545\n") < refusal.index("Merge this into")
+    changed = other(arguments=["--url=http://reth:8545/"], extra_hosts=["reth"])
+    steps = _adopt.plan(stack(changed, ports=(binding(8545, 8545, "172.17.0.1"),)), TARGET, "adopted").steps
+    assert "172.17.0.1:8545" in next(step for step in steps if "in the host's firewall" in step)
 
 
 def test_the_manual_has_the_same_script() -> None:

@@ -19,6 +19,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.path 
 )
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.peers import are_all_peered, plan_peers
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.proxy import plan_proxy
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._clients.proxy_files import render_for_state
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.clients import client_reasons
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run import Run
 from tests.unit.plugins.typed_facts import complete, complete_variables
@@ -43,7 +44,7 @@ def with_proxy(*hosts, **variables):
 
 
 def results(run):
-    return sorted({(finding.id, finding.severity) for finding in check_client_path(run, ())})
+    return sorted({(finding.id, finding.severity) for finding in check_client_path(run, (), NAMES)})
 
 
 @pytest.mark.parametrize("port", [5001, 5002, 7331, 7676, 8551, 9310, 22])
@@ -69,11 +70,37 @@ def test_a_new_host_refuses_local_programs_only_if_its_proxy_will_take_them(monk
 
 def test_a_plan_without_preflight_does_not_deny_the_proxy():
     assert describe_routing(with_proxy(), ()).startswith("Unknown, because preflight")
-    assert "Clients must follow the leader" in describe_routing(make_run(evnode_execution_peering=False), ())
+    unrouted = make_run(evnode_client_proxy=False, evnode_execution_peering=False)
+    assert "Clients must follow the leader" in describe_routing(unrouted, ())
 
 
-def test_without_a_port_the_run_warns_but_never_drops_a_working_proxy():
-    run = with_proxy({"ports": [OPEN]}, {"ports": [LOCAL]})
+@pytest.mark.parametrize(("state", "severity"), [("single", "block"), ("regroup", "block"), ("cluster", "warn")])
+@pytest.mark.parametrize(
+    ("ports", "check"),
+    [
+        ([], "proxy-no-port"),
+        ([LOCAL, {"port": 8546}], "proxy-port-not-named"),
+        ([OPEN, {"port": 8546, "problem": "it speaks gRPC"}], "proxy-port-refused"),
+    ],
+)
+def test_a_cutover_that_leaves_clients_without_a_route_is_refused(state, severity, ports, check):
+    run = with_proxy({"ports": ports}, state=state)
+    assert results(run) == [(check, severity)]
+    run.variable("hostvars")["a"]["evnode_client_proxy"] = False
+    assert results(run) == []
+
+
+def test_self_repair_needs_the_watch_port_also_without_a_proxy():
+    run = make_run([{}, {"is_watch_port_taken": True}], evnode_client_proxy=False, evnode_execution_peering=False)
+    assert [endpoint["port"] for endpoint in path._endpoints(run, plan_proxy(run))] == [9310, 9310]
+    run.variable("hostvars")["a"]["clients_probed"] = {
+        "ports": [{"peer": "b", "port": 9310, "state": "filtered", "reason": "no answer"}]
+    }
+    assert results(run) == [("client-port-filtered", "block"), ("watch-port-in-use", "block")]
+
+
+def test_without_a_port_a_cluster_gets_a_warning_and_never_loses_a_working_proxy():
+    run = with_proxy({"ports": [OPEN]}, {"ports": [LOCAL]}, state="cluster")
     assert plan_proxy(run).spec is None and results(run) == [("proxy-no-port", "warn")]
     assert "Clients must follow the leader" in describe_routing(run, ())
     working = {"ports": [OPEN], "intercepted": [8545]}
@@ -84,10 +111,11 @@ def test_without_a_port_the_run_warns_but_never_drops_a_working_proxy():
 def test_a_loopback_port_is_intercepted_only_if_the_inventory_names_it():
     hosts = [{"ports": [LOCAL, {"port": 8546}]}] * 2
     unnamed = with_proxy(*hosts)
-    assert plan_proxy(unnamed).spec["ports"] == [8546] and results(unnamed) == [("proxy-port-not-named", "warn")]
-    assert "evnode_proxy_ports: [8545, 8546]" in describe_routing(unnamed, ())
-    assert results(with_proxy({"ports": [LOCAL]})) == [("proxy-port-not-named", "warn")]
-    assert results(with_proxy({"ports": [LOCAL], "intercepted": [8545]})) == [("proxy-port-not-named", "block")]
+    assert plan_proxy(unnamed).spec["ports"] == [8546] and results(unnamed) == [("proxy-port-not-named", "block")]
+    assert "evnode_proxy_ports: [8545, 8546]" in plan_proxy(unnamed).findings[0].remedy
+    assert results(with_proxy({"ports": [LOCAL]}, state="cluster")) == [("proxy-port-not-named", "warn")]
+    intercepted = with_proxy({"ports": [LOCAL], "intercepted": [8545]}, state="cluster")
+    assert results(intercepted) == [("proxy-port-not-named", "block")]
     assert results(with_proxy(*hosts, evnode_proxy_ports=[8546])) == []
     named = with_proxy(*hosts, evnode_proxy_ports=[8545])
     assert list(plan_proxy(named).spec["relays"]) == ["a", "b"] and results(named) == []
@@ -167,12 +195,12 @@ def test_an_unfit_host_and_a_filtered_port_block():
     assert results(run) == [("client-port-filtered", "block"), ("proxy-host-unfit", "block")]
 
 
-def test_an_existing_cluster_opts_in_to_peering():
-    assert list_parts(make_run()) == ["peers"]
-    assert list_parts(make_run(state="cluster")) == []
-    assert list_parts(make_run(state="cluster", evnode_execution_peering=True)) == ["peers"]
+def test_peering_is_set_up_or_removed():
+    assert list_parts(make_run()) == ["proxy", "peers"]
+    assert list_parts(make_run(state="cluster", evnode_execution_peering=False)) == ["proxy"]
+    assert list_parts(make_run(state="cluster", evnode_execution_peering=True)) == ["proxy", "peers"]
     turned_off = make_run(state="cluster", evnode_execution_peering=False, discovery_self={"client_path": ["peers"]})
-    assert list_parts(turned_off) == ["peers"] and plan_peers(turned_off) is None
+    assert list_parts(turned_off) == ["proxy", "peers"] and plan_peers(turned_off) is None
 
 
 def test_an_unreadable_member_keeps_its_enode_and_a_removed_one_does_not():
@@ -206,7 +234,7 @@ def test_a_loopback_port_whose_clients_reach_a_follower_degrades_the_cluster():
     assert (unnamed.id, unnamed.severity) == ("client-port-not-routed", "degraded")
     assert "'evnode_proxy_ports: [8545]'" in unnamed.remedy
     assert [each.severity for each in findings(clients, evnode_client_proxy=True, evnode_proxy_ports=[1])] == ["notice"]
-    assert findings(clients) == []
+    assert findings(clients, evnode_client_proxy=False) == []
     peered = [{**each, "peers": {"connected": NAMES}} for each in clients]
     assert findings(peered, evnode_client_proxy=True) == []
     routes = {"ports": [8545], "leaders": ["a"], "unreached": {name: [] for name in NAMES}}
@@ -227,7 +255,8 @@ def test_one_cause_gives_one_finding():
 
 def test_the_operators_client_is_not_restarted_while_its_peers_may_still_redial():
     (finding,) = findings(
-        [{"peers": {"advice": "add --trusted-peers"}}, {"peers": {"connected": ["c"]}}, {"peers": {}}]
+        [{"peers": {"advice": "add --trusted-peers"}}, {"peers": {"connected": ["c"]}}, {"peers": {}}],
+        evnode_client_proxy=False,
     )
     assert finding.remedy.startswith(
         "After a restart, its peers redial within a minute. Otherwise, on a, add --trusted"
@@ -254,3 +283,26 @@ def test_the_proxy_relies_only_on_peers_that_are_known_to_connect(first, second,
 def test_a_proxy_that_local_accounts_can_misuse_is_reported_once(faults):
     proxy = {"leaders": ["a"], "unreached": {name: [] for name in NAMES}, **dict.fromkeys(faults, True)}
     assert [each.id for each in findings([{"proxy": proxy}] * 3)] == ["client-proxy-exposed"]
+
+
+def test_an_unreadable_member_keeps_its_enode_under_a_new_name():
+    enode = "enode://id@127.0.0.2:30303"
+    run = make_run([{"peer": {"enode": "new"}, "enodes": {"former-b": enode}}, {"peer_error": "no unit"}])
+    assert plan_peers(run)["enodes"] == {"a": "new", "b": enode}
+
+
+def test_the_files_are_rendered_from_the_request(monkeypatch):
+    run = with_proxy(*[{"ports": [{**OPEN, "addresses": ["0.0.0.0"]}]}] * 3)
+    monkeypatch.setattr(type(run), "host", "b", raising=False)
+    members = [{"name": name, "address": address} for name, address in run.addresses.items()]
+    member = {"name": "b", "profile": {"unit": "chain", "execution": None}, "cluster": {"members": members}}
+    texts = render_for_state("inspected", member, path.build_request(run))
+    assert "server 127.0.0.3 127.0.0.3:+0 source 127.0.0.2:0" in texts["files"]["config"]
+    assert "tcp dport { 8545 } jump clients" in texts["rules"]
+
+
+def test_the_peers_are_planned_once_for_the_endpoints_of_all_members(monkeypatch):
+    run, planned = with_proxy(*[{"ports": [OPEN]}] * 3), []
+    monkeypatch.setattr(path, "plan_peers", planned.append)
+    assert {endpoint["name"] for endpoint in path._endpoints(run, plan_proxy(run))} == set(NAMES)
+    assert len(planned) == 1

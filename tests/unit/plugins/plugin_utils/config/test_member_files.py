@@ -14,7 +14,6 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import f
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import host_address
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import unit_writer
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import RETURNS_LATE
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import effective as _effective
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import member_files as files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import node_yaml as _node_yaml
@@ -105,7 +104,7 @@ def test_member_keeps_its_role_if_the_old_evnode_yaml_is_restored(mode: str) -> 
     # Secrets stay in the file, and a follower has no catch-up timeout in the old file either.
     assert differing <= {"da.auth_token", "node.catchup_timeout"}
     assert "hush" not in str(member.arguments)
-    assert beside_the_old_file["db_path"].value == "/srv/n/data.store"
+    assert beside_the_old_file["db_path"].value == "/srv/n/data.member"
 
 
 def test_the_operators_keys_and_flags_are_in_the_file() -> None:
@@ -184,8 +183,7 @@ def test_first_leader_has_a_restart_delay_while_the_others_wait_for_its_lease() 
         given = {"stage": stage, "leases_ms": {"m1": lease_ms}, "round_trip_ms": round_trip_ms}
         built = files.build(request(1, **given))["raft"]
         assert files.build(request(2, **given))["raft"].restart_delay_s == 0
-        # Units of earlier versions look for the start of a comment.
-        return built.restart_delay_s, RETURNS_LATE in built.yaml.decode()
+        return built.restart_delay_s, built.raft_state.has_restart_delay
 
     assert [restart_delay(2000), restart_delay(9000), restart_delay(175)] == [(10, True), (25, True), (0, False)]
     # With a long RTT, they also wait longer for votes.
@@ -193,10 +191,10 @@ def test_first_leader_has_a_restart_delay_while_the_others_wait_for_its_lease() 
     assert restart_delay(175, stage="first") == (25, True)
 
 
-@pytest.mark.parametrize(("measured", "comment"), [(0.4, b"of up to 60 ms."), (87.5, b"of up to 87.5 ms.")])
-def test_file_records_the_rtt_that_its_timings_are_for(measured: float, comment: bytes) -> None:
+@pytest.mark.parametrize(("measured", "recorded"), [(0.4, 60), (87.5, 87.5)])
+def test_file_records_the_rtt_that_its_timings_are_for(measured: float, recorded: float) -> None:
     """A run with nothing to do then need not measure the RTT, and writes the same file again."""
-    assert comment in files.build(request(round_trip_ms=measured))["raft"].yaml
+    assert files.build(request(round_trip_ms=measured))["raft"].raft_state.max_rtt_ms == recorded
 
 
 def test_last_joiner_is_the_only_peer_of_the_first_leader_at_first() -> None:
@@ -229,6 +227,17 @@ def test_ipv6_members_are_written_with_brackets() -> None:
     found = settings(members=members)
     assert found["raft.raft_addr"] == "[fd00::2]:5001"
     assert found["p2p.peers"].startswith("/ip6/fd00::1/tcp/7676/p2p/P1,")
+
+
+@pytest.mark.parametrize("mode", ["single", "follower", "raft"])
+@pytest.mark.parametrize("is_override", [False, True])
+@pytest.mark.parametrize("listen", ["/ip4/0.0.0.0/tcp/7676", "/ip6/::/tcp/7676", "/ip6/::0/tcp/7676"])
+@pytest.mark.parametrize(("address", "own"), [("fd00::2", "/ip6/::/tcp/7676"), ("10.0.0.2", "/ip4/0.0.0.0/tcp/7676")])
+def test_a_member_listens_with_the_ip_version_of_its_address(mode, is_override, listen, address, own) -> None:
+    members = files.members_from([MEMBERS[0], {**MEMBERS[1], "address": address}, *MEMBERS[2:]])
+    base = BASE.replace(b"/ip4/0.0.0.0/tcp/7676", listen.encode())
+    given = {"overrides": {"p2p.listen_address": listen}} if is_override else {"base": base}
+    assert settings(mode=mode, members=members, **given)["p2p.listen_address"] == own
 
 
 @pytest.mark.parametrize(

@@ -99,6 +99,8 @@ SAVED = "node:\n  block_time: 2s\n  name: Zürich\n"
 )
 def test_a_file_is_read_in_every_encoding_that_the_node_reads(data: bytes) -> None:
     assert node_yaml.load(data) == {"node": {"block_time": "2s", "name": "Zürich"}}
+    edited = node_yaml.edited(data, {"node.block_time": "3s"})
+    assert edited.replace(b"\r", b"") == SAVED.replace("2s", '"3s"').encode()
 
 
 @pytest.mark.parametrize(

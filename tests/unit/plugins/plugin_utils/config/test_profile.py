@@ -11,12 +11,12 @@ import typing as t
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._records.node import RaftState
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.paths import FIRST_START
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.readings import Probed, Raw
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import effective as _effective
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.member_files import RAFT_SETTINGS
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import ProfileBuilder
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.sequencer_problems import checked_profile
 from tests.unit.plugins.typed_facts import complete
 
@@ -122,14 +122,14 @@ class Case:
         }
         self.yaml_facts: dict[str, t.Any] = {"present": True, "readable": True, "changed": 900.0}
 
-    def reading(self) -> Reading:
+    def reading(self) -> ProfileBuilder:
         path = "/srv/n/config/evnode.yaml"
         content = base64.b64encode(self.yaml.encode()).decode()
         source = {"path": path, "content_path": path, "content": content, **self.yaml_facts}
         raw = copy.deepcopy(self.raw)
         by_root = self.arguments if self.arguments_by_root is None else self.arguments_by_root
         words = {"arguments": self.arguments, "arguments_by_root": by_root}
-        return Reading(complete(Raw, {**raw, **words, "yaml": source}), self.overrides)
+        return ProfileBuilder(complete(Raw, {**raw, **words, "yaml": source}), self.overrides)
 
     def profile(self) -> dict[str, t.Any]:
         return checked_profile(self.reading(), complete(Probed, self.probed))
@@ -174,10 +174,15 @@ def test_member_reports_its_membership(case: Case) -> None:
     assert case.profile()["membership"] == {"a": "10.0.0.1:5001", "b": "10.0.0.2:5001", "c": "[fd00::3]:5001"}
 
 
-@pytest.mark.parametrize(("comment", "final"), [(FIRST_START, False), ("# A member.", True), (None, False)])
-def test_a_rollback_can_tell_whether_finalize_has_run(case: Case, comment: str | None, final: bool) -> None:
-    if comment:
-        case.raw["raft_yaml"] = base64.b64encode(f"{comment}\nraft: {{enable: true}}\n".encode()).decode()
+def test_a_member_that_has_lost_its_raft_state_is_finalized_again_and_keeps_a_restart_delay(case: Case) -> None:
+    assert case.profile()["has_restart_delay"] is False
+    case.raw["raft_yaml"] = base64.b64encode(b"raft: {enable: true}\n").decode()
+    assert (case.profile()["final"], case.profile()["has_restart_delay"]) == (False, True)
+
+
+@pytest.mark.parametrize("final", [False, True])
+def test_a_rollback_can_tell_whether_finalize_has_run(case: Case, final: bool) -> None:
+    case.raw["raft_state"] = RaftState(final, 60, False, 1)._asdict()
     assert case.profile()["final"] is final
     case.raw["can_follow"] = False
     assert case.profile()["final"] is False
@@ -241,17 +246,17 @@ def test_url_credentials_are_only_in_the_material(case: Case) -> None:
     reading = case.reading()
     profile = checked_profile(reading, complete(Probed, case.probed))
     assert "canary" not in json.dumps(profile)
-    material = reading.material()
+    material = reading.secret_config()
     assert f"DB_URL={url}" in material["environment"]
     assert url in base64.b64decode(material["base"]).decode()
-    assert "secret_on_command_line" in {problem["id"] for problem in profile["problems"]}
+    assert "secret-on-command-line" in {problem["id"] for problem in profile["problems"]}
 
 
 def test_secrets_are_only_in_the_material(case: Case) -> None:
     case.arguments.append("--evnode.da.auth_token=hush")
     reading = case.reading()
     assert "hush" not in json.dumps(checked_profile(reading, complete(Probed, case.probed)))
-    material = reading.material()
+    material = reading.secret_config()
     assert json.loads(base64.b64decode(material["arguments"])) == case.arguments
     assert base64.b64decode(material["base"]).decode() == YAML
     assert material["environment"] == ["A=1", "API_TOKEN=hush"]
@@ -268,37 +273,37 @@ def test_a_path_that_only_the_account_chose_stays_in_its_home(case: Case, path: 
     case.yaml = YAML.replace("/srv/n/config}", f"{path}}}\ndb_path: {path}")
     profile = case.profile()
     assert (profile["signer"]["path"], profile["db_path"]) == (None, "/srv/n/data")
-    assert {problem["id"] for problem in profile["problems"]} >= {"path_outside_home"}
+    assert {problem["id"] for problem in profile["problems"]} >= {"path-outside-home"}
     case.overrides = {"signer_path": "/srv/keys"}
     assert case.profile()["signer"]["path"] == "/srv/keys/signer.json"
     case.overrides = {}
     case.yaml_facts["by_root"] = True
     assert case.profile()["signer"]["path"].endswith("/signer.json")
-    assert "path_outside_home" not in case.problems()
+    assert "path-outside-home" not in case.problems()
 
 
 def test_a_store_outside_the_home_is_confirmed_by_its_path(case: Case) -> None:
     case.yaml = YAML + "db_path: /data/chain\n"
-    assert set(case.problems()) == {"path_outside_home"}
-    assert "add db_path: /data/chain to evnode_overrides" in case.problems()["path_outside_home"]["remedy"]
+    assert set(case.problems()) == {"path-outside-home"}
+    assert "add db_path: /data/chain to evnode_overrides" in case.problems()["path-outside-home"]["remedy"]
     case.overrides = {"db_path": "/data/chain/"}
     assert case.problems() == {}
     assert case.profile()["db_path"] == "/data/chain"
     case.overrides = {"db_path": "/data"}
-    assert set(case.problems()) == {"path_outside_home", "bad_setting"}
+    assert set(case.problems()) == {"path-outside-home", "bad-setting"}
 
 
 @pytest.mark.parametrize("path", ["/etc/x/*.env", "-/etc/chain[12]", "/etc/chain?", "default/chain"])
 def test_environment_file_pattern_or_relative_path_is_a_problem(case: Case, path: str) -> None:
     case.raw["unit_settings"]["environment_files"] = [path]
     problems = case.problems()
-    assert set(problems) == {"environment_file_pattern"}
-    assert path.lstrip("-") in problems["environment_file_pattern"]["found"]
+    assert set(problems) == {"environment-file-pattern"}
+    assert path.lstrip("-") in problems["environment-file-pattern"]["found"]
 
 
 @pytest.mark.parametrize(
     ("prefix", "present", "expected_problems"),
-    [("", False, {"environment_file_missing"}), ("-", False, set()), ("", True, set())],
+    [("", False, {"environment-file-missing"}), ("-", False, set()), ("", True, set())],
 )
 def test_missing_environment_file(case: Case, prefix: str, present: bool, expected_problems: set[str]) -> None:
     case.raw["unit_settings"]["environment_files"] = [f"{prefix}/etc/default/chain"]
@@ -318,21 +323,21 @@ def test_overrides_win(case: Case) -> None:
 @pytest.mark.parametrize(
     ("old", "new", "problem"),
     [
-        ("namespace: lab, ", "", "namespace_missing"),
-        ("namespace: lab", "namespace: other", "namespace_differs"),
-        ("namespace: lab", "namespace: lab, namespace: lab", "yaml_broken"),
-        ("block_time: 500ms", "block_time: 500ms, catchup_timeout: 3s", "catchup_timeout"),
+        ("namespace: lab, ", "", "namespace-missing"),
+        ("namespace: lab", "namespace: other", "namespace-differs"),
+        ("namespace: lab", "namespace: lab, namespace: lab", "yaml-broken"),
+        ("block_time: 500ms", "block_time: 500ms, catchup_timeout: 3s", "catchup-timeout"),
         ("block_time: 500ms", "block_time: 500ms, promotable: true", "promotable"),
-        ("block_time: 500ms", "block_time: 500ms, based_sequencer: true", "based_sequencer"),
-        ("block_time: 500ms", "block_time: 500ms, light: true", "light_node"),
-        ("block_time: 500ms", "block_time: 5m, lazy_mode: true", "lazy_interval"),
+        ("block_time: 500ms", "block_time: 500ms, based_sequencer: true", "based-sequencer"),
+        ("block_time: 500ms", "block_time: 500ms, light: true", "light-node"),
+        ("block_time: 500ms", "block_time: 5m, lazy_mode: true", "lazy-interval"),
         ("block_time: 500ms", "block_time: 500", "bad_setting_absent"),
-        ("block_time: 500ms", "block_time: fast", "bad_setting"),
-        ("signer:", 'p2p: {listen_address: "/ip4/0.0.0.0/tcp/1\\nUser=root"}\nsigner:', "bad_setting"),
-        ("aggregator: true", "aggregator: false", "not_aggregator"),
-        ('address: "http://da", ', "", "da_address_missing"),
-        ("signer:", "raft: {enable: true}\nsigner:", "raft_already_on"),
-        ("signer:", 'p2p: {listen_address: "/ip4/127.0.0.1/tcp/1"}\nsigner:', "p2p_on_loopback"),
+        ("block_time: 500ms", "block_time: fast", "bad-setting"),
+        ("signer:", 'p2p: {listen_address: "/ip4/0.0.0.0/tcp/1\\nUser=root"}\nsigner:', "bad-setting"),
+        ("aggregator: true", "aggregator: false", "not-aggregator"),
+        ('address: "http://da", ', "", "da-address-missing"),
+        ("signer:", "raft: {enable: true}\nsigner:", "raft-already-on"),
+        ("signer:", 'p2p: {listen_address: "/ip4/127.0.0.1/tcp/1"}\nsigner:', "p2p-on-loopback"),
     ],
 )
 def test_problems_in_the_settings(case: Case, old: str, new: str, problem: str) -> None:
@@ -348,33 +353,33 @@ def test_problems_in_the_settings(case: Case, old: str, new: str, problem: str) 
 @pytest.mark.parametrize(
     ("where", "value", "problem"),
     [
-        ("raw.properties.LoadState", "not-found", "unit_missing"),
-        ("raw.process", None, "unit_inactive"),
-        ("raw.member_links", ["/srv/node/data"], "restored_home"),
-        ("raw.properties.NeedDaemonReload", True, "unit_not_loaded"),
-        ("raw.unit_settings.flags", ["privileged"], "exec_prefix"),
-        ("raw.unit_settings.commands", 2, "several_commands"),
-        ("raw.unit_settings.exposed_unit_files", ["/home/chain/chain.service belongs to chain"], "unit_file_writable"),
-        ("raw.properties.LimitNOFILE", 1024, "few_open_files"),
+        ("raw.properties.LoadState", "not-found", "unit-missing"),
+        ("raw.process", None, "unit-inactive"),
+        ("raw.member_links", ["/srv/node/data"], "restored-home"),
+        ("raw.properties.NeedDaemonReload", True, "unit-not-loaded"),
+        ("raw.unit_settings.flags", ["privileged"], "exec-prefix"),
+        ("raw.unit_settings.commands", 2, "several-commands"),
+        ("raw.unit_settings.exposed_unit_files", ["/home/chain/chain.service belongs to chain"], "unit-file-writable"),
+        ("raw.properties.LimitNOFILE", 1024, "few-open-files"),
         ("raw.process.confined", "/usr/bin/node (enforce)", "confined"),
-        ("raw.unit_settings.exec_start", ["/opt/node", "start"], "unit_changed"),
-        ("raw.unit_settings.db_path", "/other", "unit_changed"),
-        ("raw.process.uid", 0, "other_account"),
-        ("raw.process.exe_deleted", True, "binary_replaced"),
-        ("probed.running_sha256", "cc", "binary_replaced"),
-        ("yaml_facts.changed", 2000.0, "yaml_newer"),
-        ("yaml_facts.readable", False, "yaml_unreadable"),
-        ("yaml_facts.present", False, "yaml_missing"),
-        ("probed.genesis", None, "genesis_missing"),
-        ("probed.peer_id", None, "node_key_missing"),
-        ("probed.binary_sha256", None, "binary_missing"),
-        ("probed.binary_executable", False, "binary_not_executable"),
-        ("probed.paths.signer.open", True, "secret_file_open"),
-        ("probed.signer.present", False, "signer_missing"),
-        ("probed.signer.address", "b3RoZXI=", "signer_not_proposer"),
-        ("probed.node.next_proposer", "b3RoZXI=", "signer_not_proposer"),
-        ("probed.paths.passphrase_file.present", False, "passphrase_file_missing"),
-        ("probed.paths.passphrase_file.readable", False, "passphrase_file_unreadable"),
+        ("raw.unit_settings.exec_start", ["/opt/node", "start"], "unit-changed"),
+        ("raw.unit_settings.db_path", "/other", "unit-changed"),
+        ("raw.process.uid", 0, "other-account"),
+        ("raw.process.exe_deleted", True, "binary-replaced"),
+        ("probed.running_sha256", "cc", "binary-replaced"),
+        ("yaml_facts.changed", 2000.0, "yaml-newer"),
+        ("yaml_facts.readable", False, "yaml-unreadable"),
+        ("yaml_facts.present", False, "yaml-missing"),
+        ("probed.genesis", None, "genesis-missing"),
+        ("probed.peer_id", None, "node-key-missing"),
+        ("probed.binary_sha256", None, "binary-missing"),
+        ("probed.binary_executable", False, "binary-not-executable"),
+        ("probed.paths.signer.open", True, "secret-file-open"),
+        ("probed.signer.present", False, "signer-missing"),
+        ("probed.signer.address", "b3RoZXI=", "signer-not-proposer"),
+        ("probed.node.next_proposer", "b3RoZXI=", "signer-not-proposer"),
+        ("probed.paths.passphrase_file.present", False, "passphrase-file-missing"),
+        ("probed.paths.passphrase_file.readable", False, "passphrase-file-unreadable"),
     ],
 )
 def test_problems_on_the_host(case: Case, where: str, value: t.Any, problem: str) -> None:
@@ -391,11 +396,11 @@ def test_problems_on_the_host(case: Case, where: str, value: t.Any, problem: str
 @pytest.mark.parametrize(
     ("arguments", "problem"),
     [
-        (["start", "--home=/srv/n"], "passphrase_file_missing"),
-        (["version"], "not_evnode"),
-        (["start", "--evnode.p2p.peers=a", "--evnode.p2p.peers=b"], "duplicate_flag"),
-        (["start", "--evnode.da.auth_token=hush"], "secret_on_command_line"),
-        (["start", "--evnode.raft.enable=yes"], "bad_flag"),
+        (["start", "--home=/srv/n"], "passphrase-file-missing"),
+        (["version"], "not-evnode"),
+        (["start", "--evnode.p2p.peers=a", "--evnode.p2p.peers=b"], "duplicate-flag"),
+        (["start", "--evnode.da.auth_token=hush"], "secret-on-command-line"),
+        (["start", "--evnode.raft.enable=yes"], "bad-flag"),
     ],
 )
 def test_problems_on_the_command_line(case: Case, arguments: list[str], problem: str) -> None:
@@ -416,7 +421,7 @@ def test_other_binary_than_the_units_is_the_only_problem_reported(case: Case, na
     case.arguments = ["-c", "exec /opt/node start"]
     case.probed["binary_sha256"] = "cc"
     (problem,) = case.problems().values()
-    assert problem["id"] == "other_program" and "the running binary is /opt/node" in problem["found"]
+    assert problem["id"] == "other-program" and "the running binary is /opt/node" in problem["found"]
 
 
 @pytest.mark.parametrize(
@@ -461,12 +466,12 @@ def test_binary_chosen_by_the_account_is_accepted_once_the_operator_confirms_it(
         "binary_by_root": False,
         "problem": None,
     }
-    assert set(case.problems()) == {"started_by_script"}
+    assert set(case.problems()) == {"started-by-script"}
     with pytest.raises(HaError, match=r"starts /opt/node, a path that .* may have chosen"):
-        case.reading().material()  # a run may skip preflight
+        case.reading().secret_config()  # a run may skip preflight
     case.overrides["binary"] = "/opt/node"
     assert case.problems() == {}
-    assert case.reading().material()["arguments"]
+    assert case.reading().secret_config()["arguments"]
 
 
 def test_ev_abci_chain_is_the_only_problem_reported(case: Case) -> None:
@@ -475,7 +480,7 @@ def test_ev_abci_chain_is_the_only_problem_reported(case: Case) -> None:
     assert case.problems() == {}  # a file of that name beside an ev-node signer
     case.probed.update(signer={"present": False, "address": None}, peer_id=None, binary_settings={})
     (problem,) = case.problems().values()
-    assert problem["id"] == "ev_abci" and "a second node cannot use it" in problem["remedy"]
+    assert problem["id"] == "ev-abci" and "a second node cannot use it" in problem["remedy"]
 
 
 def test_binary_behind_a_symlink_is_the_same_binary(case: Case) -> None:
@@ -493,7 +498,7 @@ def test_unreadable_environment_file_is_reported_instead_of_a_changed_unit(case:
     declared = case.raw["unit_settings"]
     declared.update(exec_start=["/opt/node", "start"], exposed_files=[{**exposed, "unread": "Permission denied"}])
     (problem,) = case.problems().values()
-    assert problem["id"] == "environment_file_unread"
+    assert problem["id"] == "environment-file-unread"
     assert "/srv/n belongs to user chain, so /srv/n/env is read as chain" in problem["found"]
 
 
@@ -507,7 +512,7 @@ def test_file_that_lets_the_account_become_root_is_reported_with_the_command(
     exposed |= {"remedy": f"chown -h root {exposed_path}", "commands": ["ExecStartPre=/bin/a", "ExecStop=/bin/b"]}
     case.raw["unit_settings"]["exposed_root_commands"] = [exposed]
     (problem,) = case.problems().values()
-    assert problem["id"] == "root_command_exposed"
+    assert problem["id"] == "root-command-exposed"
     assert "ExecStartPre=/bin/a and ExecStop=/bin/b as root with the contents of /srv/n/env" in problem["found"]
     assert problem["remedy"].startswith(remedy)
 
@@ -537,14 +542,14 @@ def test_joiner_is_not_checked_as_a_sequencer(case: Case, mode: str) -> None:
 def test_unresponsive_node_is_a_problem(case: Case) -> None:
     case.probed["node"] = {"height": None, "reason": "127.0.0.1:7331 gave no answer within 3 s"}
     (problem,) = case.problems().values()
-    assert problem["id"] == "rpc_silent"
+    assert problem["id"] == "rpc-silent"
     assert "gave no answer within 3 s" in problem["found"]
 
 
 @pytest.mark.parametrize(("age", "stalls"), [(9.9, False), (10.5, True), (None, True)])
 def test_a_chain_without_new_blocks(case: Case, age: float | None, stalls: bool) -> None:
     case.probed["node"]["age_s"] = age
-    assert set(case.problems()) == ({"chain_stalled"} if stalls else set())
+    assert set(case.problems()) == ({"chain-stalled"} if stalls else set())
 
 
 def test_a_lazy_chain_may_be_silent_for_some_intervals(case: Case) -> None:
@@ -557,13 +562,13 @@ def test_a_lazy_chain_may_be_silent_for_some_intervals(case: Case) -> None:
 def test_a_chain_that_is_slower_than_its_block_time(case: Case) -> None:
     case.probed["node"]["interval_s"] = 0.8
     assert (
-        case.problems()["block_time_missed"]["found"] == "Blocks are produced every 0.8 s, but the block time is 0.5 s"
+        case.problems()["block-time-missed"]["found"] == "Blocks are produced every 0.8 s, but the block time is 0.5 s"
     )
 
 
 def test_binary_without_raft_settings(case: Case) -> None:
     case.probed["binary_settings"].pop("raft.snap_count")
-    assert "does not list the Raft settings raft.snap_count" in case.problems()["binary_without_raft"]["found"]
+    assert "does not list the Raft settings raft.snap_count" in case.problems()["binary-without-raft"]["found"]
     case.probed["binary_settings"] = None
     assert case.problems() == {}
 
@@ -588,8 +593,8 @@ def test_the_execution_client_is_read_from_the_flags(case: Case) -> None:
     ("flag", "ports"),
     [
         ("node.readiness_window_seconds=9", [9090]),
-        ("node.lazy_mode=true", []),
-        ("node.block_time=6s", []),
+        ("node.lazy_mode=true", [9090]),
+        ("node.block_time=6s", [9090]),
         ("instrumentation.prometheus_listen_addr=0.0.0.0:9090", [26660]),
     ],
     ids=["quick", "lazy", "slow", "metrics"],
@@ -602,7 +607,7 @@ def test_client_ports_are_the_open_ports_other_than_the_nodes_own(case: Case, fl
 
 def test_flag_with_a_control_character_is_reported(case: Case) -> None:
     case.arguments.append("--motto=a\nb")
-    assert "control character" in case.problems()["bad_flag"]["found"]
+    assert "control character" in case.problems()["bad-flag"]["found"]
 
 
 @pytest.mark.parametrize(

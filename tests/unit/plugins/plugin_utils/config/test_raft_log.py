@@ -4,10 +4,11 @@
 
 """A new cluster's Raft log follows the block time, and an existing cluster keeps its own."""
 
+import json
+
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.raft_log import default_trailing_logs
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.raft_state import read_state
 from tests.unit.plugins.action.simulated_cluster import CONFIG, Cluster
 
 
@@ -42,4 +43,4 @@ def test_the_default_is_recorded_apart_from_overrides_and_manual_edits(overrides
     for host in cluster.migrate().hosts.values():
         assert host.snapshot("raft").settings()["raft.trailing_logs"] == written
         record = host.files[f"{CONFIG}/raft/raft-state.json"].decode()
-        assert read_state(record, b"edited").default_trailing_logs == 180000
+        assert json.loads(record)["default_trailing_logs"] == 180000

@@ -18,7 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node import k
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system import as_user
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config import secret_files as _secret_files
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import Reading
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.profile import ProfileBuilder
 from tests.unit.plugins.conftest import CHAIN_USER, write_script
 from tests.unit.plugins.plugin_utils.sequencer_files import Sequencer, blocking_checks, content
 
@@ -77,7 +77,7 @@ def test_environment_file_of_the_account_cannot_choose_a_path_outside_the_home(p
     profile = sequencer.profile()
     assert not [path for path in written_on_joiners(profile) if path.startswith(f"{public_dir}/etc")]
     assert blocking_checks(profile) == {"path-outside-home"}
-    (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path_outside_home")
+    (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path-outside-home")
     assert f"{file} belongs to user {CHAIN_USER}" in problem["found"]
     # The remedy is sufficient, and needs no restart of the node.
     command, _period, _comment = problem["remedy"].removeprefix("run ").partition(". ")
@@ -99,10 +99,10 @@ def test_a_relative_path_in_a_start_script_needs_a_confirmation(public_dir: Path
     sequencer.start_through_script(public_dir / "etc", *sequencer.arguments, f"{flag}=relative")
     profile = sequencer.profile()
     assert not [path for path in [profile["home"], *written_on_joiners(profile)] if path.startswith(chosen)]
-    (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path_outside_home")
+    (problem,) = (problem for problem in profile["problems"] if problem["id"] == "path-outside-home")
     assert "relative path" in problem["found"] and f"add {name}: {chosen} to evnode_overrides" in problem["remedy"]
     with pytest.raises(HaError, match="relative path"):
-        Reading(sequencer.raw(), {}).material()
+        ProfileBuilder(sequencer.raw(), {}).secret_config()
     sequencer.overrides = {name: chosen}
     profile = sequencer.profile()
     assert "path-outside-home" not in blocking_checks(profile)
@@ -131,7 +131,7 @@ def test_relative_paths_inside_the_node_home_need_no_confirmation(public_dir: Pa
     assert blocking_checks(profile) == set()
     assert profile["passphrase_file"] == f"{sequencer.home}/pass"
     assert profile["signer"]["path"] == f"{sequencer.home}/config/signer.json"
-    assert Reading(sequencer.raw(), {}).material()["working_directory"] == str(sequencer.home)
+    assert ProfileBuilder(sequencer.raw(), {}).secret_config()["working_directory"] == str(sequencer.home)
 
 
 def test_the_default_signer_path_does_not_matter_with_a_kms(public_dir: Path) -> None:
@@ -143,11 +143,11 @@ def test_the_default_signer_path_does_not_matter_with_a_kms(public_dir: Path) ->
 
 def test_a_changed_evnode_yaml_does_not_get_from_preflight_into_the_members_files(public_dir: Path) -> None:
     sequencer = Sequencer(public_dir)
-    assert Reading(sequencer.raw(), {}).material()["base"]
+    assert ProfileBuilder(sequencer.raw(), {}).secret_config()["base"]
     sequencer.write_yaml(db_path=f"{public_dir}/etc")
     with pytest.raises(HaError, match=f"sets db_path to {public_dir}/etc, outside"):
-        Reading(sequencer.raw(), {}).material()
-    assert Reading(sequencer.raw(), {"db_path": f"{public_dir}/etc"}).material()["base"]
+        ProfileBuilder(sequencer.raw(), {}).secret_config()
+    assert ProfileBuilder(sequencer.raw(), {"db_path": f"{public_dir}/etc"}).secret_config()["base"]
 
 
 def test_environment_file_of_the_account_may_set_what_only_affects_the_node(public_dir: Path) -> None:
@@ -188,7 +188,7 @@ def probe_kms(public_dir: Path, key_id: str) -> dict[str, t.Any]:
     source = {"present": True, "content": content(file), "path": "", "content_path": ""}
     words = ["start", "--home", "/h"]
     raw = {"arguments": words, "arguments_by_root": words, "yaml": source, "process": None, "unit_settings": {}}
-    named = Reading(raw, {})._kms() or {}
+    named = ProfileBuilder(raw, {})._kms() or {}
     key = kms.Key(named["provider"], named["key"], named["region"], named["profile"])
     return kms.check_access(key, "no-such-account-yet", run=as_user.run_as, search_path=str(public_dir))
 

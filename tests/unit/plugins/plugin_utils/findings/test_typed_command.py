@@ -88,7 +88,11 @@ def start_job(monkeypatch):
         (["repair"], {}, 'the template "evnode: repair"'),
         (["lead"], {"evnode_leader": "b"}, 'the template "evnode: lead" (survey: evnode_successor=b)'),
         (["halt"], {"evnode_halt": "my chain"}, 'the template "evnode: halt" (survey: evnode_halt=my chain)'),
-        (["restart"], {"evnode_program": "FILE"}, 'the template "evnode: upgrade" (survey: evnode_program=FILE)'),
+        (
+            ["restart"],
+            {"evnode_program": "FILE"},
+            'the workflow "evnode: check, approve, upgrade" (survey: evnode_program=FILE)',
+        ),
         (
             ["rollback"],
             {"evnode_rollback_lost": "a,b"},
@@ -134,6 +138,16 @@ def test_a_job_names_the_template_for_the_command_of_a_host():
 def test_a_job_says_where_to_enter_an_option(start_job, tags, answer, place):
     start_job(*tags.split(","))
     assert localize(f"Add -e {answer}. Then wait.") == f"Add {answer} (in {place}). Then wait."
+
+
+@pytest.mark.usefixtures("start_job")
+def test_a_job_without_tags_knows_its_action_by_its_playbook(monkeypatch):
+    monkeypatch.setattr(context, "CLIARGS", {"args": ["playbooks/rebuild.yml"], "tags": ["all"]})
+    assert (
+        localize("Add -e evnode_seed=copy.")
+        == 'Add evnode_seed=copy (in the survey of the template "evnode: rebuild").'
+    )
+    assert own_command() == "a job with the playbook playbooks/rebuild.yml"
 
 
 def test_wrapping_keeps_the_name_of_a_template_on_one_line(start_job):

@@ -89,7 +89,7 @@ def test_a_frozen_height_degrades_only_a_member_that_prunes_blocks() -> None:
         ({"evnode_self_repair": True}, 240.0, False),
         ({"evnode_self_repair": True}, 600.0, True),
         ({"evnode_self_repair": True, "evnode_da_polling": False}, 240.0, True),
-        ({}, 240.0, True),
+        ({"evnode_self_repair": False}, 240.0, True),
     ],
 )
 def test_the_operator_is_not_asked_for_what_self_repair_is_about_to_do(settings, lag_s, asks_for_repair) -> None:

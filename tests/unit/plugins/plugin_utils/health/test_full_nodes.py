@@ -82,7 +82,7 @@ def test_a_single_sequencer_has_the_notices_only_in_its_plan(tag, is_shown):
     chain = {"state": "single", "sequencer": {"execution": {"eth_url": "http://127.0.0.1:8547"}}}
     result = closing(results, tag, discovery_chain=chain)
     assert findings(result) == ([("no-client-address", None), LONE] if is_shown else [])
-    assert ("'evnode_proxy_ports: [8547]' and 'evnode_client_proxy: true'" in " ".join(result["lines"])) is is_shown
+    assert ("'evnode_rpc_port: 8080'" in " ".join(result["lines"])) is is_shown
 
 
 @pytest.mark.parametrize(("phase", "ending"), [("adopted", "--tags adopt"), ("returned", "evnode_adopt_undo=true")])
@@ -98,4 +98,4 @@ def test_the_first_step_after_a_migration_opens_a_port_for_clients():
     results = cluster(clients={"proxy": None, "peers": None, "loopback_ports": [8547]})
     chain = {"state": "single", "sequencer": {"db_path": "/data", "execution": {"eth_url": "http://127.0.0.1:8547"}}}
     result = closing(results, "all", discovery_chain=chain, raft_bootstrap_outcome={"verdict": "healthy", "short": ""})
-    assert result["next_steps"][0].startswith("No member serves") and result["next_steps"][0].endswith("--tags clients")
+    assert result["next_steps"][0].startswith("No member serves") and "Then run " in result["next_steps"][0]

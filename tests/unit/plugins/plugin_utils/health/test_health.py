@@ -41,7 +41,7 @@ def member(name: str, *, size: int = 3, number: int = 1, profile: t.Any = None, 
     suffix = "" if number == 1 else f"-{number}"
     membership = {f"{each}{suffix}": f"{each}:5001" for each in (name, *members(size)["evnode_members"])}
     raft = {"raft": True, "leader": name == "node-1", "raft_index": 526, **more}
-    return node("raft", profile={"membership": membership, "cluster": number, **(profile or {})}, **raft)
+    return node("raft", profile={"membership": membership, "cluster": number, "final": True, **(profile or {})}, **raft)
 
 
 def stopped(name: str, **more: t.Any) -> Result:
@@ -88,7 +88,7 @@ def test_an_unreachable_member_degrades_the_cluster_and_leads_to_its_replacement
     assert "members.md#replace-a-lost-host" in result["lines"][1]
     assert result["lines"][2].startswith("Health: degraded.")
     assert result["lines"][2].endswith("in sync, and no further failure is tolerated. Reason: unreachable (node-3).")
-    assert result["failure"] == ""
+    assert (result["failure"], result["faulty"]) == ("", ["node-3"])
     strict = {"evnode_fail_on_degraded": True}
     assert "evnode_fail_on_degraded" in closing(results, settings=strict)["failure"]
     assert closing(results, "restart", strict)["failure"] == closing(cluster(), settings=strict)["failure"] == ""
@@ -217,17 +217,17 @@ def test_other_outages_are_not_blamed_on_stranded_blocks(results: dict[str, Resu
 
 
 def test_a_member_that_was_read_earlier_than_the_others_does_not_lag() -> None:
-    assert findings(closing({**cluster(), "node-3": member("node-3", height=505)})) == []
+    assert findings(closing({**cluster(), "node-3": member("node-3", height=505, reference_index=511)})) == []
 
 
-def test_missing_protections_and_orphaned_blocks_degrade_without_costing_fault_tolerance() -> None:
+def test_missing_protections_degrade_without_costing_fault_tolerance() -> None:
     results = {
         "node-1": member("node-1", reasons={"missing_protections": "nft did not end"}),
         "node-2": member("node-2", missing_protections=[NO_NFT]),
-        "node-3": member("node-3", history={"forks": [{"height": 7}]}),
+        "node-3": member("node-3"),
     }
     result = closing(results)
-    assert {name for name, _member in findings(result)} == {"protections-unknown", "raft-firewall", "second-history"}
+    assert {name for name, _member in findings(result)} == {"protections-unknown", "raft-firewall"}
     assert (result["health"]["state"], result["health"]["fault_tolerance"]) == ("degraded", 1)
     assert any(line.startswith("WARNING: node-2 has no Raft firewall: nft is not") for line in result["lines"])
     assert [entry["member"] for entry in result["ansible_stats"]["data"]["evnode_missing_protections"]] == ["node-2"]
@@ -361,6 +361,16 @@ def test_a_sequencer_without_a_unit_is_the_only_producer() -> None:
     result = closing({**single(), "node-1": sequencer})
     assert (result["health"]["state"], findings(result)) == ("healthy", [("no-unit", "node-1")])
     assert result["status_table"][1].startswith("node-1  single sequencer  520")
+    assert "systemd unit" in " ".join(result["lines"])
+    assert "systemd unit" not in " ".join(closing({**single(), "node-1": sequencer}, "adopt")["lines"])
+
+
+def test_the_proxy_that_an_undone_adoption_has_left_is_no_finding() -> None:
+    proxy = {"ports": [8547], "leaders": [], "unreached": {}, "moved": [8547]}
+    sequencer = node(
+        "absent", unit_active=False, strays=[STRAY], profile={"settings_known": False}, clients={"proxy": proxy}
+    )
+    assert findings(closing({**single(), "node-1": sequencer})) == [("no-unit", "node-1")]
 
 
 def test_a_container_that_the_unit_starts_is_no_second_producer() -> None:
@@ -378,7 +388,7 @@ def test_run_that_ends_an_outage_reports_it() -> None:
     }
     chain = {"run": "R", "state": "committed", "lacks_quorum": True, "sequencer": {}, "before": []}
     assert "resumed" not in run_decision("summarize_run", hosts, discovery_chain=chain)["lines"][-1]
-    result = run_decision("summarize_run", hosts, discovery_chain=chain, raft_bootstrap_recovery={"start": ["node-2"]})
+    result = run_decision("summarize_run", hosts, discovery_chain=chain, recovery_plan={"start": ["node-2"]})
     assert result["lines"][0] == "WARNING: node-3 could not be queried: No route to host."
     assert result["lines"][-1].startswith("Health: degraded. Block production has resumed. node-1 is producing blocks")
 
@@ -439,13 +449,6 @@ def test_a_rollback_ends_with_a_note_about_backup_jobs(before: str, expected: li
     assert findings(closing(single(), "rollback", discovery_chain=chain)) == expected
 
 
-@pytest.mark.parametrize(("before", "expected"), [("single", [("backup-jobs", None)]), ("cluster", [])])
-def test_a_migration_ends_with_the_note_about_backup_jobs(before: str, expected: list[t.Any]) -> None:
-    chain = {"state": before, "sequencer": {"db_path": "/srv/n/data"}}
-    result = closing(cluster(), "all", discovery_chain=chain)
-    assert (findings(result), result["health"]["state"]) == (expected, "healthy")
-
-
 def test_a_rollback_to_another_member_asks_for_an_update_of_the_inventory() -> None:
     record = {"cluster": 1, "rolled_back_to": "node-2"}
     results = {name: node("single" if name == "node-2" else "follower", profile=record) for name in NAMES}
@@ -487,9 +490,8 @@ def test_execution_clients_with_different_versions_are_a_notice(versions, differ
     assert findings(result) == [("execution-version-differs", None)] * differs
 
 
-@pytest.mark.parametrize("named", ["reth", ""])
-def test_the_command_for_an_outdated_client_names_its_unit(named):
+def test_an_outdated_client_needs_only_a_restart():
     results = with_clients(None, None, None, restart_reason="reth.env has changed")
-    reasons = closing(results, settings={"evnode_execution_service": named})["health"]["reasons"]
+    reasons = closing(results)["health"]["reasons"]
     (remedy,) = {reason["remedy"] for reason in reasons if reason["id"] == "restart-pending"}
-    assert remedy.endswith("-e evnode_execution_service=reth") is not bool(named)
+    assert remedy.endswith("restart")

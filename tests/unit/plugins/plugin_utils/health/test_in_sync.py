@@ -39,6 +39,8 @@ def gate(results, chain=CHAIN):
         ({"raft_index": 26, "reference_index": None}, "raft-log-behind"),
         ({"raft_index": None}, "raft-silent"),
         ({"crashes": 3}, "crash-loop"),
+        ({"start_refusal": {"found": "no Raft log", "needs_rebuild": False}}, "state-lost"),
+        ({"start_refusal": {"found": "no block store", "needs_rebuild": True}, "crashes": 3}, "state-lost"),
         ({"execution": {"height": 515}}, None),
         ({"execution": {"height": 514}}, "execution-behind"),
         ({"execution": {"height": 520, "syncing": True}}, "execution-behind"),

@@ -26,8 +26,8 @@ needs_promtool = pytest.mark.skipif(not shutil.which("promtool"), reason="needs 
 @pytest.mark.parametrize(
     ("alert", "threshold"),
     [
-        ("EvnodeNoBlock", "> 190"),
-        ("EvnodeProxyNotServing", "> 190"),
+        ("EvnodeNoBlock", "offset 190s"),
+        ("EvnodeProxyNotServing", "offset 190s"),
         ("EvnodeDaBacklog", "> 6000"),
         ("EvnodeDaNotPublishing", "[180s]"),
     ],
@@ -97,7 +97,7 @@ def test_the_rules_apply_to_their_own_chain(tmp_path, label, chain_id, alerts):
     ],
 )
 def test_a_rollback_drops_the_joiners_from_the_job(tmp_path, monkeypatch, tag, joiner_mode, first_target, expected):
-    monkeypatch.setattr(f"{monitoring_files.__module__}.cluster_readings", lambda _run: {})
+    monkeypatch.setattr(f"{monitoring_files.__module__}.cluster_configs", lambda _run: {})
     if first_target:
         (tmp_path / "evnode-scrape.yml").write_text(render_scrape_job("c", [first_target, "127.0.0.2:9310"]))
     settings = {"evnode_monitoring_dir": str(tmp_path), "evnode_watch_port": 9310}

@@ -24,10 +24,9 @@ def migrate(results, state="single", verdict="healthy", **more):
 
 
 def test_the_steps_name_this_chain_and_precede_the_health() -> None:
-    title, clients, backups, key, alerts, full_nodes, health = migrate(cluster())["lines"]
+    title, clients, key, alerts, full_nodes, health = migrate(cluster())["lines"]
     assert title == "Next steps:"
     assert clients.startswith("  1. Give clients an address")
-    assert "Add /srv/chain/data.store to your backup jobs" in backups
     assert "Protect node-2, node-3 as you protect node-1" in key
     assert "Set up alerts" in alerts
     assert full_nodes.endswith(typed_command("status"))
@@ -39,8 +38,8 @@ def test_notices_become_steps_and_stay_in_the_json() -> None:
     result = migrate({**cluster(clients=NO_PATH), "node-1": leader})
     assert result["lines"][0] == "Next steps:"
     assert result["lines"][1].startswith("  1. Clients must follow the leader")
-    assert result["lines"][6] == f"  6. node-1 needs a restart: its timeouts changed. Run {typed_command('restart')}"
-    assert set(findings(result)) == {("backup-jobs", None), ("clients-not-routed", None), ("restart-pending", "node-1")}
+    assert result["lines"][5] == f"  5. node-1 needs a restart: its timeouts changed. Run {typed_command('restart')}"
+    assert set(findings(result)) == {("clients-not-routed", None), ("restart-pending", "node-1")}
 
 
 @pytest.mark.parametrize(
@@ -62,3 +61,11 @@ def test_the_report_has_the_steps() -> None:
     stages.play("Finalize")
     decisions = {"chain": {"run": "R", "sequencer": {}, "before": []}, "health": migrate(cluster())}
     assert "<li>Protect node-2, node-3" in page(report(decisions, stages, "now"))
+
+
+def test_each_host_whose_data_is_a_link_is_named_and_the_cluster_stays_healthy() -> None:
+    problem = {"protection": "backup-jobs", "reason": "data is a link", "remedy": "add data.store", "command": None}
+    linked = {name: member(name, missing_protections=[problem]) for name in ("node-2", "node-3")}
+    result = migrate({**cluster(), **linked})
+    assert all(f"{name} has no block store at the original path" in " ".join(result["lines"]) for name in linked)
+    assert result["health"]["state"] == "healthy"

@@ -52,11 +52,13 @@ def test_a_refusal_counts_only_if_something_has_to_listen(purpose, since_s, coun
     )
 
 
+@pytest.mark.parametrize("offset_s", [-300, 0, 300])
 @pytest.mark.parametrize(("since_s", "count"), [(18, 0), (25, 1)])
-def test_a_refusal_counts_only_if_the_node_was_running_at_that_time(since_s, count):
+def test_a_refusal_counts_only_if_the_node_was_running_at_that_time(since_s, count, offset_s):
     """A member that is behind is read last, because ``status`` waits for it to catch up."""
     source = member("node-2", **reading("node-2", {"node-2": closed("node-3", "p2p", is_refused=True)}))["status"]
-    target = {**source, **reading("node-3", {}), "unit_since_s": since_s, "read_at": source["read_at"] + 12}
+    target = {**source, **reading("node-3", {}), "unit_since_s": since_s, "read_at": source["read_at"] + 12 + offset_s}
+    source["received_at"], target["received_at"] = 50, 62
     statuses = complete_statuses({"node-2": source, "node-3": target})
     assert len(list_closed_ports(statuses)) == count
 

@@ -42,8 +42,15 @@ def test_status_reports_another_run_and_for_how_long_self_repair_waits(
     assert text in str(result)
 
 
+def test_a_job_names_the_template_after_a_cancelled_job(monkeypatch):
+    monkeypatch.setenv("ORIGINAL_STDOUT_CALLBACK", "")
+    result = closing(cluster(lock_holder={**HOLDER, "is_active": False}), settings=REPAIRS)
+    assert 'the template "evnode: repair"' in result["health"]["reasons"][0]["remedy"]
+
+
 def test_a_stale_lock_matters_only_with_self_repair_and_the_own_one_never() -> None:
-    assert findings(closing(cluster(lock_holder={**HOLDER, "is_active": False}))) == []
+    stale = cluster(lock_holder={**HOLDER, "is_active": False})
+    assert findings(closing(stale, settings={"evnode_self_repair": False})) == []
     assert findings(closing(cluster(lock_holder={**HOLDER, "controller": identity(os.getppid())}))) == []
 
 

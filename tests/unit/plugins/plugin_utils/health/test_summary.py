@@ -30,7 +30,7 @@ def test_the_closing_figures_replace_those_of_verify() -> None:
 
 def handover(**parts: float) -> dict[str, dict[str, t.Any]]:
     receipt = {"outcome": "committed", "healthy": True, "n": 5, "block_time_ns": {"5": 0, "6": 2e9}, "parts": parts}
-    return {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name in NAMES}
+    return {name: {"handover_result": {"receipt": receipt}} for name in NAMES}
 
 
 @pytest.mark.parametrize(("refused_s", "clients"), [(9.8, " Clients were refused for 9.8 s."), (2.04, ""), (1.0, "")])
@@ -66,7 +66,7 @@ def test_rollback_reports_where_the_signing_key_remains() -> None:
 def test_rollback_reports_the_downtime_of_its_transfers(downtimes: list[float | None], sentence: str) -> None:
     hosts = handover()
     for name, seconds in zip(reversed(NAMES), downtimes, strict=False):
-        result = hosts[name]["raft_bootstrap_handover"]
+        result = hosts[name]["handover_result"]
         result["receipt"] = {**result["receipt"], "transfer_downtimes_s": [seconds]}
     chain = {"state": "cluster", "raft_members": NAMES, "cluster": {}}
     rollback = run_decision("rollback_outcome", hosts, discovery_chain=chain)

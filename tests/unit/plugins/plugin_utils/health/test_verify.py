@@ -155,7 +155,9 @@ def test_different_block_n_also_fails_the_continuity_check(statuses):
 
 
 def test_members_that_were_read_one_after_the_other_do_not_lag(statuses):
-    statuses["node-1"].update(member(1, height=25))
+    for status in statuses.values():
+        status["reference_index"] = 9
+    statuses["node-1"].update(member(1, height=25), raft_index=20, reference_index=20)
     assert failed_checks(verify(chain(statuses))) == set()
 
 
@@ -321,34 +323,6 @@ def test_process_that_cannot_read_the_signer_is_only_a_warning(statuses):
     assert failed_checks(verdicts) == {("second-node", "warn", "node-3")}
     assert "started by user guest" in " ".join(format_table(verdicts).split())
     assert not is_blocked(verdicts)
-
-
-def fork(height: int, block_hash: str = "aa" * 32) -> dict[str, t.Any]:
-    return {"height": height, "block_hash": block_hash, "parent_hash": hash_at(height)}
-
-
-def test_orphaned_block_is_reported_with_members_and_remedy(statuses):
-    """These blocks are far below the tip, where the comparison of hashes between members does not reach."""
-    statuses["node-2"]["history"]["forks"] = [fork(7)]
-    statuses["node-4"]["history"].update(lowest=5, forks=[fork(7), fork(6, "bb" * 32)])
-    verdicts = [verdict for verdict in verify(chain(statuses)) if verdict.id == "second-history"]
-    assert [(verdict.severity, verdict.member) for verdict in verdicts] == [
-        ("warn", "node-4"),
-        ("warn", "node-2, node-4"),
-    ]
-    text = " ".join(format_table(verdicts).split())
-    assert (
-        f"Block 7 ({'aa' * 8}) is orphaned. The chain continues from a different block 7, {hash_at(7)[:16]} "
-        "(held by node-1, node-3, node-5). Blocks were compared from height 5."
-    ) in text
-    assert "-e evnode_rebuild=node-2" in text
-
-
-def test_orphaned_block_on_every_member(statuses):
-    for status in statuses.values():
-        status["history"]["forks"] = [fork(7)]
-    (verdict,) = (verdict for verdict in verify(chain(statuses)) if verdict.id == "second-history")
-    assert verdict.expected.endswith("on which the chain continues")
 
 
 def test_compared_range_of_blocks_is_reported(statuses):

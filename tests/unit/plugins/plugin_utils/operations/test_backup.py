@@ -35,7 +35,6 @@ def chosen(
             "verification_reference": read,
             "verification_current": read,
             "discovery_self": {"sequencer": profile},
-            "discovery_client": {"client_unit": "reth" if name in found else None},
             **settings,
         }
 
@@ -43,6 +42,7 @@ def chosen(
         "state": "cluster",
         "membership_differences": [],
         "joining": [],
+        "execution_units": dict.fromkeys(found, "reth"),
         "sequencer": {"execution": None},
         "cluster": {"quorum": len(names) // 2 + 1},
     }
@@ -79,7 +79,6 @@ def test_the_clients_unit_need_not_be_named_if_it_was_found() -> None:
         ({"evnode_backup_from": "x"}, "x is not a member"),
         ({"pending": "bc"}, "c has a pending restart"),
         ({"chain": {"state": "committed"}}, "needs a complete cluster"),
-        ({"chain": {"membership_differences": ["d is not in the inventory"]}}, "needs a complete cluster"),
         ({"chain": {"sequencer": {"execution": {"eth_url": "url"}}}}, "evnode_execution_service"),
     ],
 )
@@ -93,10 +92,8 @@ def without_node_3(about: str, report: t.Any = None, **facts: t.Any) -> dict[str
     hosts = runs.cluster(3, "node-3", evnode_copy_accept_downtime=90)
     for name in ("node-1", "node-2"):
         read = {"report": {"mode": "raft", "runs": True, "cluster": 1, "log": 50, "recorded": {}}}
-        hosts[name].update(
-            read_twice(leader=name == "node-1"), raft_bootstrap_recorded=read, raft_bootstrap_outage=read
-        )
-    hosts["node-1"]["raft_bootstrap_outage"]["report"].update(report or {})
+        hosts[name].update(read_twice(leader=name == "node-1"), recovery_recorded=read, recovery_outage=read)
+    hosts["node-1"]["recovery_outage"]["report"].update(report or {})
     hosts["node-1"]["discovery_self"] = {**hosts["node-1"]["discovery_self"], **facts}
     return runs.decide(about, hosts, discovery_chain=runs.chain(hosts, "backup"))
 

@@ -15,19 +15,18 @@ from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._run.run impor
 from tests.unit.plugins.typed_facts import complete_variables
 
 
-def make_run(found: dict[str, str], seed: str = "copy", **settings: str) -> Run:
-    hosts = {name: {"discovery_client": {"client_unit": found.get(name)}, **settings} for name in "abc"}
+def make_run(found: dict[str, str], seed: str = "copy", problem: str = "", **settings: str) -> Run:
+    hosts = dict.fromkeys("abc", settings)
     chain = {"state": "cluster", "seed": seed, "seed_from": "b", "sequencer": {"execution": {"eth_url": "url"}}}
+    chain.update(execution_units=found, client_copy_problem=problem, joining=["c"])
     groups = {"evnode_members": list(hosts), "evnode_sequencer": ["a"]}
     return Run(complete_variables({"groups": groups, "hostvars": hosts, "discovery_chain": chain}))
 
 
-def test_a_rebuild_needs_the_unit_on_the_member_and_on_its_source() -> None:
+def test_a_rebuild_needs_a_client_whose_data_can_be_copied() -> None:
     _check_copy(make_run({"b": "reth", "c": "reth"}), "c", ["a", "b"])
-    _check_copy(make_run({}, evnode_execution_service="reth"), "c", ["a", "b"])
-    for found in ({}, {"a": "reth", "b": "reth"}, {"a": "reth", "c": "reth"}, {"b": "reth", "c": "geth"}):
-        with pytest.raises(HaError, match="Set evnode_execution_service"):
-            _check_copy(make_run(found), "c", ["a", "b"])
+    with pytest.raises(HaError, match=r"cannot be copied: its unit was not found on c.*evnode_execution_service"):
+        _check_copy(make_run({"b": "reth"}, problem="its unit was not found on c"), "c", ["a", "b"])
 
 
 def test_a_rebuild_still_copies_only_on_request() -> None:
@@ -39,3 +38,4 @@ def test_a_found_client_gets_the_same_time_as_a_named_one() -> None:
     runs = make_run({"b": "reth"}), make_run({}, evnode_execution_service="reth"), make_run({})
     found, named, without = (plan_member_stop(run, "b", "abc").limit for run in runs)
     assert found == named > without
+    assert plan_member_stop(make_run({"b": "reth"}, problem="its data is split"), "b", "abc").limit == without

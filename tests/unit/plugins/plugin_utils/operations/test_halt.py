@@ -34,9 +34,9 @@ def halted(stopped, *unreachable, size=3, now=None, heights=None, **settings):
         software["store"] = store = {**store, "hash": "ab", "next_proposer": None}
         hosts[name].update(
             discovery_self={"sequencer": profile, "halt": record},
-            maintenance_software=software,
-            maintenance_stopped={"store": store},
-            maintenance_blocked={"halt": record},
+            halt_software=software,
+            halt_stopped={"store": store},
+            halt_blocked={"halt": record},
             backup_inspected=software,
         )
     return hosts
@@ -79,7 +79,7 @@ def test_a_repeated_halt_remembers_a_stopped_member_that_is_now_unreachable():
 
 def test_the_record_of_an_earlier_halt_proves_nothing():
     hosts = halted(ALL, "node-3")
-    hosts["node-1"]["maintenance_blocked"]["halt"] = None
+    hosts["node-1"]["halt_blocked"]["halt"] = None
     assert decide("record_halt", hosts)["stopped"] == ALL[:2]
 
 
@@ -136,7 +136,7 @@ def back_up(hosts):
 
 def test_an_unwritable_member_is_stopped_and_misses_the_halt():
     hosts = with_facts(halted(ALL[:2]), "node-3", **READ_ONLY)
-    hosts["node-3"]["maintenance_blocked"] = {"failed": True, "msg": "cannot be removed"}
+    hosts["node-3"]["halt_blocked"] = {"failed": True, "msg": "cannot be removed"}
     assert halt(hosts)["members"] == ALL
     record = decide("record_halt", hosts)
     assert record["stopped"] == ALL[:2]
@@ -189,7 +189,7 @@ def test_one_block_that_no_store_has_is_executed_alike_by_all():
 
 def test_a_store_of_unknown_height_is_judged_by_its_raft_log():
     hosts = halted(ALL)
-    store = hosts["node-2"]["maintenance_software"]["store"]
+    store = hosts["node-2"]["halt_software"]["store"]
     store["height"] = None
     assert "block store of node-2 is unknown" in resume(hosts, "new")["lines"][0]
     store["logged"] = 60
@@ -200,7 +200,7 @@ def test_a_halt_of_the_previous_release_resumes_with_a_warning():
     hosts = halted(ALL, heights={"node-2": 69})
     for host in hosts.values():
         host["discovery_self"]["halt"]["stored_heights"] = None
-    assert "Version 1.2.0" in resume(hosts, "new")["lines"][0]
+    assert "No member has recorded" in resume(hosts, "new")["lines"][0]
 
 
 def test_the_backup_of_a_halted_chain_takes_the_highest_block():

@@ -50,6 +50,7 @@ def test_nothing_starts_if_everything_runs() -> None:
             {"log": 36, "recorded": {}},
             "node-2 has an outdated Raft log: it ends at entry 36, but node-3 saw it reach 37",
         ),
+        ({"refusal": {"found": "an older copy of its Raft file"}}, "node-2 has an older copy of its Raft file"),
         ({"obstacles": ["a fence", "a half copy"]}, "node-2 has a fence and a half copy"),
     ],
 )

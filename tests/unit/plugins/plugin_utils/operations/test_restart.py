@@ -148,24 +148,32 @@ def test_the_report_has_each_restart_and_the_longest_gap_of_the_whole_run() -> N
     ]
 
 
+NO_PROXY = {"evnode_client_proxy": False}
+
+
 @pytest.mark.parametrize(
     ("settings", "profile", "clients"),
     [
-        ({"evnode_client_proxy": True}, {"client_ports": [9090]}, " Clients wait for 5 to 16 s."),
-        ({}, {"client_ports": [9090]}, " Clients are refused for 5 to 16 s."),
-        ({}, {"client_ports": [9090], "block_time_s": 5.0}, " Clients are refused for 21 to 27 s."),
+        ({}, {"client_ports": [9090]}, " Clients wait for 5 to 16 s."),
+        (NO_PROXY, {"client_ports": [9090]}, " Clients are refused for 5 to 16 s."),
+        (NO_PROXY, {"client_ports": [9090], "block_time_s": 5.0}, " Clients are refused for 21 to 27 s."),
         (
-            {"evnode_client_proxy": True},
+            {},
             {"execution": {"eth_url": "http://127.0.0.1:8545"}},
             " If their ports are drained, clients wait for 5 to 16 s.",
         ),
-        ({}, {}, ""),
+        (NO_PROXY, {}, ""),
     ],
 )
 def test_the_plan_has_the_clients_wait(settings: dict[str, t.Any], profile: dict[str, t.Any], clients: str) -> None:
     run = Restart(3, **settings)
     run.variables["discovery_chain"]["sequencer"] = {**RAFT, **profile}
     assert run.order(node_1="changed")["steps"][-1].endswith(f".0 s.{clients}")
+
+
+def test_the_plan_shows_the_checksum_that_an_administrator_approves():
+    run = Restart(3, evnode_program="https://example.com/evm", evnode_program_sha256="a" * 64)
+    assert f"https://example.com/evm (SHA-256 {'a' * 64})." in run.order(node_1="changed")["steps"][0]
 
 
 def test_the_plan_of_a_reboot_warns_of_unavailable_addresses() -> None:
@@ -282,6 +290,7 @@ def rebuild(
     leader: str = "node-1",
     failed: t.Sequence[str] = (),
     everywhere: dict[str, t.Any] | None = None,
+    by_host: dict[str, t.Any] | None = None,
     **facts: t.Any,
 ) -> dict[str, t.Any]:
     """Decide about rebuilding node-3. ``failed``: the id of a failed check, and its member."""
@@ -289,8 +298,8 @@ def rebuild(
         name: {**variables, **read_twice(leader=name == leader, head_hash="ab"), "verification_status": {"status": {}}}
         for name, variables in cluster(3).items()
     }
-    for variables in hosts.values():
-        variables.update(everywhere or {})
+    for name, variables in hosts.items():
+        variables.update(everywhere or {}, **(by_host or {}).get(name, {}))
     hosts["node-2"].update(node_2)
     checks = [{"id": failed[0], "member": failed[1], "severity": "block", "message": "Bad"}] if failed else []
     known = {
@@ -333,10 +342,6 @@ def test_an_unreadable_block_is_no_fork() -> None:
         ({"failed": ("raft-off", "node-3")}, "during an unresolved fork"),
         ({"sequencer": {"execution": {"eth_url": "x"}}}, "-e evnode_seed=copy"),
         ({"seed": "copy", "seed_from": "node-3"}, "Cannot copy the block store from node-3"),
-        (
-            {"seed": "copy", "node_2": {"verification_status": {"status": {"history": {"forks": [{}]}}}}},
-            "no orphaned block",
-        ),
     ],
 )
 def test_a_rebuild_is_refused_while_the_data_may_be_needed(arguments: dict[str, t.Any], error: str) -> None:

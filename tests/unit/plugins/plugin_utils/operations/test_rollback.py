@@ -21,7 +21,7 @@ def decide_after_rollback(**first: t.Any) -> dict[str, t.Any]:
     """Decide after a handover in which two of three members took part."""
     committed = {"outcome": "committed", "n": 40, "hash": "ab", "height": 42}
     receipts = {"node-1": {**committed, "healthy": True, **first}, "node-2": committed}
-    hosts = {name: {"raft_bootstrap_handover": {"receipt": receipt}} for name, receipt in receipts.items()}
+    hosts = {name: {"handover_result": {"receipt": receipt}} for name, receipt in receipts.items()}
     return run_decision("rollback_outcome", hosts, discovery_chain=CHAIN)
 
 
@@ -130,39 +130,39 @@ def test_cluster_created_by_this_run_is_rolled_back_immediately() -> None:
     assert (decision.get("floor"), decision.get("behind")) == (20, []), decision
 
 
-Reading = dict[str, t.Any]
-UNREACHABLE: Reading = {"unreachable": True, "msg": "No route to host"}
+ProfileBuilder = dict[str, t.Any]
+UNREACHABLE: ProfileBuilder = {"unreachable": True, "msg": "No route to host"}
 CANNOT_START = {"start": "invalid last app hash"}
 ACCEPTED = {"floor": 20, "behind": [], "heights_at_risk": None, "crashing": [], "is_sequencer_complete": False}
 
 
-def running(height: int, logged: int | None, **more: t.Any) -> Reading:
+def running(height: int, logged: int | None, **more: t.Any) -> ProfileBuilder:
     """A member whose node responds. ``logged``: the highest block in its Raft log, None if that was not read."""
     return {"status": status(height, **{"mode": "raft", "logged_height": logged, **more}), "receipt": {}}
 
 
-def silent(stored: int | None, logged: int | None, **more: t.Any) -> Reading:
+def silent(stored: int | None, logged: int | None, **more: t.Any) -> ProfileBuilder:
     """A member whose node does not respond. ``stored``: the last height that its guard has seen."""
     return {"status": {**running(0, logged, stored_height=stored, **more)["status"], "height": None}, "receipt": {}}
 
 
-def left(height: int, logged: int | None) -> Reading:
+def left(height: int, logged: int | None) -> ProfileBuilder:
     """A joiner that has left the cluster."""
     return running(height, logged, mode="follower")
 
 
 def check(
-    *readings: Reading,
+    *readings: ProfileBuilder,
     trust: str = "",
-    chain: Reading | None = None,
+    chain: ProfileBuilder | None = None,
     last_block: int = 0,
-    settings: Reading | None = None,
+    settings: ProfileBuilder | None = None,
     **variables: t.Any,
 ) -> dict[str, t.Any]:
     """Return the decision about a cluster with one reading per member. The first is the sequencer's host."""
     groups = members(len(readings))
     names = groups["evnode_members"]
-    hosts: dict[str, Reading] = {
+    hosts: dict[str, ProfileBuilder] = {
         name: {"rollback_status": reading, "evnode_rollback_trust": trust, **(settings or {})}
         for name, reading in zip(names, readings, strict=True)
     }
@@ -173,7 +173,7 @@ def check(
     return {"refused": decision["msg"]} if decision.get("failed") else {key: decision[key] for key in ACCEPTED}
 
 
-def check_after_cutover(*readings: Reading, **more: t.Any) -> dict[str, t.Any]:
+def check_after_cutover(*readings: ProfileBuilder, **more: t.Any) -> dict[str, t.Any]:
     return check(*readings, rollback_cause="failed_cutover", **more)
 
 
@@ -204,12 +204,19 @@ def test_single_sequencer_has_nothing_to_roll_back() -> None:
 @pytest.mark.parametrize(
     "broken", [silent(12, 20, crashes=3), running(12, 20, crashes=3), silent(12, 20, reasons=CANNOT_START)]
 )
-def test_rollback_is_refused_beside_a_member_that_keeps_crashing(broken: Reading) -> None:
+def test_rollback_is_refused_beside_a_member_that_keeps_crashing(broken: ProfileBuilder) -> None:
     assert check(running(20, 20, leader=True), running(20, 20, crashes=0), broken) == {
         "refused": "Cannot roll back. The node on node-3 keeps crashing, so it could not confirm the last block. Its "
         f"journal has the cause. If its data is damaged, run {typed_command('rebuild')} -e evnode_rebuild=node-3 "
         "first. See docs/troubleshoot/outage.md#crash-loop. Nothing was changed."
     }
+
+
+def test_an_older_raft_log_does_not_prove_that_the_members_have_every_block() -> None:
+    """The lost leader and node-2 had block 42."""
+    readings = silent(20, 20), silent(18, 18, start_refusal=LOST_LOG)
+    refusal = check(*readings, silent(None, None), chain={"raft_members": NAMES[:2], "away": 1})["refused"]
+    assert "node-2 has an empty Raft directory, so it could not confirm" in refusal and "loses no block" not in refusal
 
 
 def test_a_crashing_member_of_an_evm_chain_is_rebuilt_by_a_copy() -> None:
@@ -263,7 +270,9 @@ def test_member_that_waits_to_join_counts_but_another_host_does_not() -> None:
         pytest.param([silent(20, 26, crashes=3)] * 3, stranded("blocks 21 to 26"), id="the cause of the crashes"),
     ],
 )
-def test_rollback_is_refused_if_a_logged_block_is_in_no_store(readings: list[Reading], expected: Reading) -> None:
+def test_rollback_is_refused_if_a_logged_block_is_in_no_store(
+    readings: list[ProfileBuilder], expected: ProfileBuilder
+) -> None:
     assert check(*readings) == expected
 
 
@@ -285,7 +294,7 @@ def test_member_that_is_not_in_the_inventory_may_have_the_block() -> None:
         pytest.param([running(20, 0)] * 3, id="empty logs"),
     ],
 )
-def test_rollback_is_accepted_if_no_committed_block_is_missing(readings: list[Reading]) -> None:
+def test_rollback_is_accepted_if_no_committed_block_is_missing(readings: list[ProfileBuilder]) -> None:
     assert check(*readings) == ACCEPTED
 
 
@@ -303,6 +312,7 @@ def test_sequencer_does_not_catch_up_with_itself() -> None:
     assert check(running(10, 10, leader=True), running(20, 20), running(20, 20)) == ACCEPTED
 
 
+LOST_LOG = {"found": "an empty Raft directory", "needs_rebuild": False, "logged_height": 42}
 LATER = "It has block 20. Any later block that it has not stored when it leaves the cluster is lost"
 UNKNOWN = "Its height is unknown. The chain has reached block 26, and any block that it lacks is lost"
 
@@ -314,6 +324,7 @@ UNKNOWN = "Its height is unknown. The chain has reached block 26, and any block 
         ([silent(20, 21), running(19, 21), running(19, 21)], 19, "It lacks block 21"),
         ([running(20, None), silent(23, None), silent(None, None)], 20, "It lacks blocks 21 to 23"),
         ([running(20, None), running(22, None), UNREACHABLE], 22, "It lacks blocks 21 to 22"),
+        ([running(20, 20), silent(None, None, start_refusal=LOST_LOG), UNREACHABLE], 20, "It lacks blocks 21 to 42"),
         ([running(20, 20), running(20, 20), silent(12, 20, crashes=3)], 20, LATER),
         ([running(20, 20), running(22, 22, leader=True), running(22, 22)], 22, LATER),
         ([running(0, 0), silent(None, 0), silent(None, 0)], 0, LATER.replace("20", "0")),
@@ -322,7 +333,7 @@ UNKNOWN = "Its height is unknown. The chain has reached block 26, and any block 
     ],
 )
 def test_trust_overrides_the_refusal_and_names_the_heights_at_risk(
-    readings: list[Reading], floor: int, risk: str
+    readings: list[ProfileBuilder], floor: int, risk: str
 ) -> None:
     warning = (
         f"WARNING: evnode_rollback_trust continues the chain from the block store of node-1. {risk}. The single "
@@ -345,7 +356,7 @@ def test_trust_in_another_host_overrides_nothing() -> None:
     ],
     ids=["stranded blocks", "both joiners", "the sequencer is no joiner", "unreachable"],
 )
-def test_automatic_rollback_is_never_refused(readings: list[Reading], crashing: list[str]) -> None:
+def test_automatic_rollback_is_never_refused(readings: list[ProfileBuilder], crashing: list[str]) -> None:
     assert check_after_cutover(*readings) == {**ACCEPTED, "crashing": crashing}
 
 
@@ -363,7 +374,9 @@ def test_automatic_rollback_is_never_refused(readings: list[Reading], crashing: 
         pytest.param([UNREACHABLE, left(1, 0), left(1, 0)], False, id="unreachable sequencer"),
     ],
 )
-def test_sequencer_is_complete_only_if_the_joiners_logs_are_final(readings: list[Reading], is_complete: bool) -> None:
+def test_sequencer_is_complete_only_if_the_joiners_logs_are_final(
+    readings: list[ProfileBuilder], is_complete: bool
+) -> None:
     assert check_after_cutover(*readings)["is_sequencer_complete"] is is_complete
 
 
@@ -392,22 +405,3 @@ def test_unequal_binaries_are_refused_before_any_change(trust: str) -> None:
     message = run_decision("check_rollback", hosts, **chain)["msg"]
     assert "SHA-256 111111111111 on node-1; SHA-256 222222222222 on node-2, node-3" in message
     assert "evnode_program=FILE" in message
-
-
-@pytest.mark.parametrize(
-    ("orphaned", "has_leader", "trust", "is_refused"),
-    [(1, True, "", True), (1, False, "", False), (1, True, "node-1", False), (3, True, "", False)],
-)
-def test_an_orphaned_block_on_the_target_is_refused_if_the_operator_has_a_choice(
-    orphaned: int, has_leader: bool, trust: str, is_refused: bool
-) -> None:
-    hosts = discovered_hosts(node_1=RAFT, node_2=RAFT, node_3=RAFT)
-    chain, fork = chain_of(hosts), {"height": 7, "block_hash": "a", "parent_hash": "b"}
-    for index, host in enumerate(hosts.values()):
-        history = {"lowest": 1, "highest": 20, "forks": [fork] if index < orphaned else []}
-        reading = running(20, 20, history=history, leader=has_leader and not index)
-        host.update(rollback_status=reading, evnode_rollback_trust=trust)
-    decision = run_decision("check_rollback", hosts, **chain, **REQUESTED)
-    text = decision["msg"] if is_refused else decision["steps"][-1]
-    assert "node-1 has an orphaned block at height 7" in text
-    assert ("evnode_rebuild=node-1" in text) is is_refused

@@ -9,15 +9,24 @@ from __future__ import annotations
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.da import repair_start_heights
-from tests.unit.plugins.action.test_decide import members, read_twice, run_decision
+from tests.unit.plugins.action.test_decide import (
+    NAMES,
+    RAFT,
+    chain_of,
+    discovered_hosts,
+    members,
+    read_twice,
+    run_decision,
+    status,
+)
 
 CHAIN = {"joining": [], "state": "cluster", "membership_differences": []}
 
 
-def decide(about, leader, frozen=(), down=(), **chain):
+def decide(about, leader, frozen=(), down=(), variables=None, **chain):
     hosts = {}
     for name in {"node-1", "node-2", "node-3"} - set(down):
-        hosts[name] = read_twice(leader=name == leader)
+        hosts[name] = read_twice(leader=name == leader) | {"verification_da": {"hanging": ""}} | (variables or {})
         da = {"include_lag_s": 40 if name in frozen else 2, "included_da_height": 77, "first_da_height": 3}
         hosts[name]["verification_reference"]["status"]["da"] = da
     return run_decision(about, hosts, discovery_chain={**CHAIN, **chain})
@@ -65,13 +74,57 @@ def test_the_host_is_restarted_only_if_it_lags():
 )
 def test_no_repair_in_an_incomplete_cluster(state, cause):
     message = decide("plan_repair_before_rollback", "node-2", frozen=["node-1"], **state)["msg"]
-    assert cause in message and "omit evnode_repair_da" in message
+    assert cause in message
 
 
-def test_the_rollback_starts_only_after_a_successful_repair():
-    assert decide("require_repaired", "node-1", frozen=["node-2"])["leader"] == "node-1"
-    assert "still behind" in decide("require_repaired", "node-1", frozen=["node-1"])["msg"]
-    assert "did not become the leader" in decide("require_repaired", "node-2")["msg"]
+def test_no_restart_while_a_da_node_hangs():
+    hanging = {"verification_da": {"hanging": "The DA node hangs."}}
+    result = decide("plan_repair_before_rollback", "node-2", frozen=["node-1"], variables=hanging)
+    assert result["msg"] == "The DA node hangs."
+
+
+@pytest.mark.parametrize(
+    ("leader", "frozen", "results", "cause"),
+    [
+        ("node-1", ["node-1"], {}, "still behind"),
+        ("node-2", [], {}, "did not move to node-1"),
+        ("node-2", ["node-1"], {"rollback_repair": {"failed": True, "msg": "Not in sync"}}, "Not in sync"),
+        ("node-2", ["node-1"], {"rollback_restarted": {"failed": True, "msg": "It exits"}}, "It exits"),
+    ],
+)
+def test_a_failed_repair_stops_the_rollback_only_on_request(leader, frozen, results, cause):
+    (warning,) = decide("evaluate_repair_before_rollback", leader, frozen, variables=results)["lines"]
+    assert cause in warning and "The rollback continues" in warning
+    refusal = decide("evaluate_repair_before_rollback", leader, frozen, variables={**results, "evnode_repair_da": True})
+    assert cause in refusal["msg"] and "omit evnode_repair_da" in refusal["msg"]
+
+
+def test_only_the_target_has_to_be_repaired():
+    result = decide("evaluate_repair_before_rollback", "node-1", ["node-2"], variables={"evnode_repair_da": True})
+    assert result["lines"] == ["The DA-included height of node-1 is up to date."]
+
+
+@pytest.mark.parametrize(
+    ("mode", "lag_s", "age_s", "trust", "step"),
+    [
+        ("all", 40, 9, "", "restarts first"),
+        ("all", 2, 9, "", None),
+        ("disabled", 40, 9, "", None),
+        ("all", 40, 60, "", "does not wait for a repair"),
+        ("all", 40, 9, "node-1", "does not wait for a repair"),
+    ],
+    ids=["frozen", "up to date", "does not prune", "outage", "forced"],
+)
+def test_a_planned_rollback_repairs_a_target_that_prunes(mode, lag_s, age_s, trust, step):
+    profile = {**RAFT, "effective": {"pruning.pruning_mode": {"value": mode, "origin": "yaml"}}}
+    hosts = discovered_hosts(node_1=profile, node_2=profile, node_3=profile)
+    chain = chain_of(hosts)
+    for name in NAMES:
+        reading = {**status(20, read_at=age_s), "da": {"include_lag_s": lag_s}}
+        hosts[name].update(rollback_status={"status": reading}, evnode_rollback_trust=trust)
+    check = run_decision("check_rollback", hosts, **chain, rollback_cause="requested")
+    assert check["repairs_da"] is (step == "restarts first")
+    assert [step in line for line in check["steps"] if "pruning" in line] == ([True] if step else [])
 
 
 @pytest.mark.parametrize(

@@ -33,7 +33,7 @@ def check(profile=None, settings=None, installed=None):
         ({"mode": "single"}, {}, "still has the collection's drop-in"),
         ({}, {"evnode_overrides": {"home": "/srv"}}, "evnode_overrides sets home"),
         ({}, {"evnode_config_overrides": {"da.auth_token": "secret"}}, "evnode_config_overrides sets da.auth_token."),
-        ({"problems": [{"id": "unit_changed", "found": "another flag", "remedy": ""}]}, {}, "now: another flag."),
+        ({"problems": [{"id": "unit-changed", "found": "another flag", "remedy": ""}]}, {}, "now: another flag."),
     ],
 )
 def test_a_sequencer_that_may_start_differently_is_refused(profile, settings, reason):
@@ -51,7 +51,7 @@ def test_the_routes_that_disappear_are_announced():
 
 
 def removal(phase, *, uninstalls, joiner="absent"):
-    undone = {"mode": "absent", "problems": [{"id": "unit_missing", "found": "no unit", "remedy": ""}]}
+    undone = {"mode": "absent", "problems": [{"id": "unit-missing", "found": "no unit", "remedy": ""}]}
     sequencer = {**OWN, **(undone if phase == "returned" else {})}
     hosts = discovered_hosts(node_1=sequencer, node_2={"mode": joiner}, node_3={"mode": "absent"})
     chain = chain_of(hosts)

@@ -21,7 +21,7 @@ def upgrade(*binaries, is_blind=False, file="", **settings):
     restart = Restart(3, evnode_program="/new", **settings)
     for host, found in zip(restart.hosts.values(), binaries, strict=True):
         host["restart_compared"] = {"binaries": found, "is_guard_blind": is_blind}
-        host["preflight_binary_history"] = {"has_run": found["is_kept"]}
+        host["restart_binary_history"] = {"has_run": found["is_kept"]}
     restart.variables["restart_file"] = {"stat": {"path": file}}
     plan = restart.variables["restart_upgrade"] = decide("plan_upgrade", restart.hosts, **restart.variables)
     return restart, {**plan, **restart.order(**dict.fromkeys(plan["due"], "a new binary is staged"))}

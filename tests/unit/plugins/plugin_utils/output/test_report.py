@@ -199,7 +199,7 @@ def test_task_with_skipped_prerequisites_explains_how_to_select_stages() -> None
     run = Stages(iter(range(100)).__next__)
     run.play("Let the new machines fetch the chain")
     message = "Error while evaluating conditional: 'discovery_chain' is undefined"
-    host, task = SimpleNamespace(get_name=lambda: "node-1"), SimpleNamespace(run_once=False)
+    host, task = SimpleNamespace(get_name=lambda: "node-1"), SimpleNamespace(run_once=False, vars={})
     run.failed(SimpleNamespace(host=host, task=task, result={"msg": message}), ignored=False)
     (shown,) = run.all[0].failures
     assert shown.startswith("node-1: This task needs the results of earlier tasks") and "of --start-at-task" in shown

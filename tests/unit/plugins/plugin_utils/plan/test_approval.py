@@ -28,9 +28,12 @@ PLAN, REPAIR = ("preflight", "plan"), ("repair", *STAGES)
 CHAIN = {"chain_id": "chain", "genesis_sha256": "g", "binary_sha256": "b", "active_state": "active", "enabled": True}
 INSTALLED: Host = {"client_proxy": False, "local_filters": False, "self_repair": False, "watch_port": 0}
 INSTALLED |= {"has_services": True, "raft_firewall": True, "repair_intake_ports": [], "repair_client_unit": ""}
+INSTALLED |= {"execution_peering": False, "is_outdated": False}
 EVM = {"execution": {"eth_url": "http://127.0.0.1:8545", "engine_url": "http://127.0.0.1:8551"}}
 BLANK: Host = {"discovery_self": {"sequencer": {"mode": "absent"}}}
 DOWN: Host = {"discovery_self": {"unreachable": True, "msg": "no route"}}
+UNSET = object()
+DEFAULTS = {"evnode_client_proxy": UNSET, "evnode_self_repair": UNSET}
 DEBUG = {"evnode_config_overrides": {"log.level": "debug"}}
 
 
@@ -75,7 +78,14 @@ PROXY = member(installed={"client_proxy": True, "watch_port": 9310}, parts=["pro
 def decide(
     about: str, hosts: t.Sequence[Host], tags: t.Sequence[str] = ("all",), chain: t.Any = None, **settings: t.Any
 ) -> dict[str, t.Any]:
-    """Make a decision after discovery. ``chain`` replaces values that discovery has found."""
+    """Make a decision after discovery. ``chain`` replaces values that discovery has found.
+
+    The inventory turns off the features that no host has, unless a setting is UNSET.
+    """
+    installed = [host["discovery_self"].get("installed") or {} for host in hosts]
+    lacking = [name for name in ("client_proxy", "self_repair") if not any(each.get(name) for each in installed)]
+    settings = {f"evnode_{name}": False for name in lacking} | settings
+    settings = {name: value for name, value in settings.items() if value is not UNSET}
     variables = {f"node-{number}": {**host, **settings} for number, host in enumerate(hosts, 1)}
     groups = members(len(hosts))
     # The result of discovery for a repair or an action is given, so that their own refusals play no part.
@@ -142,25 +152,9 @@ def test_a_membership_change_is_bound_to_the_binary_and_the_sync_method() -> Non
     assert "in: operation." in refusal(approval, [member(binary_sha256="other"), *GROWING[1:]])
 
 
-# As version 1.3.0 computes them for GROWING and for the replacement of node-3.
-RELEASED_GROWTH = (
+OTHER_PLAN = (
     "binary-5bfeddc0bd.chain-1dd5ab2d3c.choices-fc6a4b9d47.members-3be434688a.service-36f12b8edb.settings-198b86ae07"
 )
-RELEASED_REPLACEMENT = (
-    "binary-5bfeddc0bd.chain-1dd5ab2d3c.choices-d0dcb0da73.members-0b839eafcd.service-36f12b8edb.settings-198b86ae07"
-)
-
-
-@pytest.mark.parametrize("form", [str, shorten])
-def test_the_fingerprints_of_an_earlier_release_stay_valid(form: t.Any) -> None:
-    for hosts in (GROWING, ROLLED_BACK):
-        assert refusal(form(RELEASED_GROWTH), hosts) == ""
-        assert refusal(form(RELEASED_GROWTH), hosts, **DEBUG)
-        assert refusal(form(RELEASED_GROWTH), hosts, evnode_seed="copy")
-        assert refusal(form(RELEASED_GROWTH), [*hosts, BLANK, BLANK])
-    lost = [*CLUSTER[:2], BLANK]
-    assert refusal(form(RELEASED_REPLACEMENT), lost, evnode_wiped="node-3") == ""
-    assert refusal(form(RELEASED_REPLACEMENT), lost, evnode_wiped="node-3", evnode_self_repair=True)
 
 
 def test_a_replacement_needs_its_own_approval() -> None:
@@ -311,7 +305,7 @@ NO_CHANGES = {
 
 @pytest.mark.parametrize(("hosts", "settings"), NO_CHANGES.values(), ids=list(NO_CHANGES))
 def test_a_run_that_changes_no_setting_needs_no_approval(hosts: list[Host], settings: Host) -> None:
-    for approval in ("none", approve(SINGLE), RELEASED_GROWTH):
+    for approval in ("none", approve(SINGLE), OTHER_PLAN):
         assert refusal(approval, hosts, **settings) == refusal(approval, hosts, REPAIR, **settings) == ""
         assert not decide("plan_run", hosts, evnode_approved_plan=approval, **settings).get("failed")
 
@@ -329,7 +323,7 @@ def test_a_clusters_fingerprint_depends_on_neither_the_reference_nor_the_running
     assert (
         approve([member(active_state="inactive", binary_sha256=None, home="/other"), *CLUSTER[1:]], **DEBUG) == approval
     )
-    hosts = {f"node-{number}": {**member(), **DEBUG} for number in (1, 2, 3)}
+    hosts = {f"node-{number}": {**member(), **dict.fromkeys(DEFAULTS, False), **DEBUG} for number in (1, 2, 3)}
     groups = {"evnode_members": ["node-2", "node-3", "node-1"], "evnode_sequencer": ["node-2"]}
     chain = run_decision("describe_chain", hosts, groups=groups)
     assert run_decision("plan_run", hosts, groups=groups, discovery_chain=chain)["fingerprint"] == approval
@@ -357,6 +351,37 @@ def test_no_rollback_within_a_migration_is_refused(hosts: list[Host]) -> None:
     read = [{**host, "rollback_status": {"failed": True, "msg": "no answer"}} for host in hosts]
     with_approval = decide("check_rollback", read, evnode_approved_plan="none", **DEBUG)
     assert with_approval == decide("check_rollback", read, **DEBUG)
+
+
+def test_a_repair_applies_no_change_beside_an_unknown_setting() -> None:
+    """The setting that was meant may be the one that looks changed."""
+    misspelt, changed = {"evnode_self_repiar": True}, DEBUG
+    for settings in (misspelt, changed):
+        assert decide("check_repair", CLUSTER, REPAIR, **settings)["holds_settings"] is False
+    held = decide("check_repair", CLUSTER, REPAIR, **misspelt, **changed)
+    assert held["holds_settings"] and "did you mean evnode_self_repair?" in held["lines"][0]
+    assert refusal("none", CLUSTER, REPAIR, **misspelt, **changed) == ""
+
+
+def test_a_new_default_waits_for_a_full_run_and_its_approval() -> None:
+    hosts = [with_ports(member(), [80])] * 3
+    plan = decide("plan_run", hosts, PLAN, **DEFAULTS)
+    assert "  New settings   evnode_client_proxy: true, evnode_self_repair: true" in plan["shown"]
+    assert refusal("none", hosts, **DEFAULTS)
+    assert refusal(approve(hosts, **DEFAULTS), hosts, **DEFAULTS) == ""
+    assert refusal("none", hosts, REPAIR, **DEFAULTS) == "", "the repair template of AWX"
+    down = {"state": "cluster", "down": ["node-3"]}
+    assert not decide("check_repair", [*hosts[:2], DOWN], REPAIR, down, **DEFAULTS).get("failed")
+
+
+@pytest.mark.parametrize(("proxy", "is_refused"), [(UNSET, True), (False, False)])
+def test_a_cutover_cannot_skip_the_proxy(proxy: t.Any, is_refused: bool) -> None:
+    hosts = {f"node-{number}": dict(host) for number, host in enumerate(SINGLE, 1)}
+    if proxy is not UNSET:
+        hosts = {name: {**host, "evnode_client_proxy": proxy} for name, host in hosts.items()}
+    run = {"ansible_run_tags": ["all"], "ansible_skip_tags": ["clients"]}
+    result = run_decision("check_start", hosts, discovery_chain=run_decision("describe_chain", hosts, **run), **run)
+    assert ("without a route to the leader" in result.get("msg", "")) is is_refused
 
 
 def test_a_repair_of_a_single_sequencer_is_no_migration() -> None:

@@ -220,25 +220,30 @@ def test_plan_shows_the_size_of_the_sync(seed: str) -> None:
     ("height", "options", "following", "copying"),
     [
         (1_000, {"store_bytes": 1 << 20}, "1 s", "1 s"),
-        (31_500_000, {"store_bytes": 20 << 30}, "12 h", "7 min"),
-        (31_500_000, {"store_bytes": 20 << 30, "bandwidth": 1_000_000}, "12 h", "6 h"),
-        (200_000_000, {"store_bytes": 20 << 30}, "3 days", "7 min"),
+        (31_500_000, {"store_bytes": 20 << 30}, "5 days", "7 min"),
+        (31_500_000, {"store_bytes": None}, "5 days", "7 min"),
+        (31_500_000, {"store_bytes": 20 << 30, "bandwidth": 1_000_000}, "5 days", "6 h"),
     ],
 )
 def test_plan_estimates_both_sync_methods(height: int, options: dict[str, t.Any], following: str, copying: str) -> None:
     follows, copies = (rows({"node": {"height": height}}, seed=seed, **options) for seed in ("follow", "copy"))
-    assert follows["Sync"].endswith(f"at least {following}, no downtime")
-    alternative = f"copy the block store in about {copying}, with one short stop of its source (evnode_seed: copy)"
-    assert follows.get("Alternative") == (alternative if following != "1 s" else None)
+    assert follows["Sync"].endswith(f"about {following}, no downtime")
+    assert (f"instead: about {copying}," in follows.get("Recommended", "")) == (following != "1 s")
     assert copies["Sync"].endswith(f"about {copying}")
-    assert copies["Alternative"] == f"fetch all blocks, at least {following} (evnode_seed: follow)"
+    assert copies["Alternative"] == f"fetch all blocks, about {following} (evnode_seed: follow)"
+
+
+def test_a_copy_that_is_not_much_faster_is_not_recommended() -> None:
+    assert "Recommended" not in rows({"node": {"height": 200_000}}, store_bytes=2 << 30, bandwidth=1_000_000)
 
 
 @pytest.mark.parametrize(
     ("height", "execution", "client_unit", "seed"),
     [
-        (80_000, None, "", "follow"),
-        (90_000, None, "", "copy"),
+        (40_000, None, "", "follow"),
+        (45_000, None, "", "copy"),
+        (1_000, {"eth_url": "x"}, "reth", "follow"),
+        (20_000, {"eth_url": "x"}, "reth", "copy"),
         (90_000, {"eth_url": "x"}, "", "follow"),
         (90_000, {"eth_url": "x"}, "reth", "copy"),
         (None, None, "", "follow"),
@@ -248,8 +253,9 @@ def test_auto_copies_if_fetching_all_blocks_takes_minutes(
     height: int | None, execution: dict[str, str] | None, client_unit: str, seed: str
 ) -> None:
     profile = {**PROFILE, "node": {"height": height}, "execution": execution}
-    assert planning.chosen_seed("auto", complete(Profile, profile), client_unit) == seed
-    assert planning.chosen_seed("follow", profile, client_unit) == "follow"
+    assert planning.chosen_seed("auto", complete(Profile, profile), copies_client=bool(client_unit)) == seed
+    assert planning.chosen_seed("follow", profile, copies_client=bool(client_unit)) == "follow"
+    assert ("Recommended" in rows(profile, copies_client=bool(client_unit))) == (seed == "copy")
 
 
 def test_a_copy_costs_a_stop_and_space_for_a_checkpoint() -> None:
@@ -280,7 +286,7 @@ def test_fingerprint_contains_no_checksum_of_a_token() -> None:
 BARE = {**OPTIONS["footprint"], "raft_ports": [5001, 5002]}
 FULL = {
     **BARE, "has_raft_firewall": True, "watch_port": 9310, "proxy_ports": [8545, 9090], "relayed": [8545],
-    "own_ports": [9311], "lacks_haproxy": ["node-2"],
+    "own_ports": [9311], "packages": {"node-2": ["haproxy"]},
 }  # fmt: skip
 
 
@@ -309,9 +315,26 @@ def test_only_a_chain_that_prunes_gets_a_row_about_it() -> None:
         ({"client_ports": [9090]}, {}, ["Clients are refused for 5 to 8 s."]),
         ({}, {"has_proxy": True, "state": "regroup"}, ["Clients wait for 5 to 10 s, then 5 to 8 s."]),
         ({}, {"has_proxy": True, "is_peered": True}, []),
-        ({"longest_interval_s": 60.0}, {"has_proxy": True}, []),
+        ({"block_time_s": 6.0, "longest_interval_s": 6.0}, {"has_proxy": True}, ["Clients wait for 25 to 32 s."]),
         ({}, {}, []),
     ],
 )
 def test_the_headline_says_how_long_clients_wait(profile: t.Any, options: t.Any, sentences: list[str]) -> None:
     assert plan(profile, **options).headline[2:] == sentences
+
+
+def test_the_plan_says_which_host_loses_the_signing_key():
+    def steps(taken_out):
+        return " ".join(
+            planning.migration_steps(PROFILE, MEMBERS, {**OPTIONS, "state": "regroup", "taken_out": taken_out})
+        )
+
+    assert "Delete the signing key and its passphrase on node-9" in steps(["node-9"])
+    assert "Delete the signing key" not in steps([])
+
+
+def test_the_plan_names_a_host_whose_backups_need_another_path():
+    profile = {"db_path": "/srv/data"}
+    assert "stays in archives of /srv/data" in rows(profile)["Backups"]
+    linked = rows(profile, link_reasons={"node-2": "root may not make a file immutable"})["Backups"]
+    assert "On node-2, /srv/data becomes a symlink, because root" in linked and "Add /srv/data.store" in linked

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import discovery
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._facts import node_files
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.preflight import run_preflight
 from tests.unit.plugins.plugin_utils.preflight.test_preflight_causes import Chain
 from tests.unit.plugins.typed_facts import make_evidence
@@ -39,4 +39,4 @@ def test_a_token_in_a_file_that_cannot_be_read_is_not_rejected() -> None:
 
 def test_only_a_valid_genesis_has_a_start_height() -> None:
     texts = (b'{"da_start_height": 7}', b'{"chain_id": "c"}', b"{")
-    assert [(discovery._parse_genesis(text) or {})["da_start_height"] for text in texts] == [7, 0, None]
+    assert [(node_files.parse_genesis(text) or {})["da_start_height"] for text in texts] == [7, 0, None]

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from ansible_collections.evnode.sequencer_ha.plugins.module_utils._member.da_config import read_da_settings
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._da.da_config import read_da_settings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.da_client import DaSettings
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.trusted_path import TrustedPath
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.status import Status
@@ -75,6 +75,22 @@ def test_members_with_access_have_no_finding() -> None:
 )
 def test_each_cause_gives_one_finding(change: dict[str, object], identity: str, severity: str) -> None:
     assert summary(preflight({"node-2": change})) == [(identity, severity, "node-2")]
+
+
+@pytest.mark.parametrize(
+    ("members", "network", "warned"),
+    [(NAMES, "", []), (["node-2"], "", ["node-2"]), (NAMES, None, NAMES), (NAMES, "mocha-4", NAMES)],
+    ids=["the chain uses local-da", "one member does", "no DA node at that address", "Celestia hides its account"],
+)
+def test_a_da_node_without_accounts_is_a_warning_unless_the_chain_uses_one(
+    members: list[str], network: str | None, warned: list[str]
+) -> None:
+    access = {"node": "da:7980", "result": "unchecked", "reason": "method not found"}
+    access |= {} if network is None else {"network": network}
+    readings: t.Any = {name: {"access": access if name in members else ACCESS} for name in NAMES}
+    hosts: t.Any = {name: {"addresses": []} for name in NAMES}
+    evidence = make_evidence({}, hosts, [], NAMES[:1], NAMES[1:], {}, {}, {"state": "single"}, da=readings)
+    assert summary(list(check_da(evidence))) == [("da-unchecked", "warn", name) for name in warned]
 
 
 def test_a_closed_port_is_left_to_the_network_check() -> None:

@@ -26,7 +26,8 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils import _preflight
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.finding import format_table, is_blocked
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._findings.typed_command import typed_command
-from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import hosts, preflight, producer
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._health.clocks import min_clock_offset
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight import network, preflight, producer
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.client import Clients
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._preflight.preflight import run_preflight
 from tests.unit.plugins.typed_facts import make_evidence
@@ -206,9 +207,9 @@ BLOCKS: list[tuple[str, str, Callable[[World], t.Any]]] = [
     ("host-in-both-groups", "node-1", in_both_groups),
     ("host-in-no-group", "node-5", lambda world: world.update(joiners=NAMES[1:4])),
     ("address-not-on-host", "node-2", change_host("node-2", has_address=False)),
-    ("unit-missing", "node-1", problem("unit_missing")),
-    ("not-evnode", "node-1", problem("not_evnode")),
-    ("unit-inactive", "node-1", problem("unit_inactive")),
+    ("unit-missing", "node-1", problem("unit-missing")),
+    ("not-evnode", "node-1", problem("not-evnode")),
+    ("unit-inactive", "node-1", problem("unit-inactive")),
     ("binary-differs", "node-2", change_host("node-2", binary_sha256="b2")),
     ("raft-dir-not-empty", "node-3", change_host("node-3", raft_dir_entries=["raft-log.db"])),
     ("raft-dir-not-empty", "node-3", change_host("node-3", raft_dir_entries=["raft-log.db"], sealed=False)),
@@ -348,7 +349,7 @@ SIDE_EFFECTS = {"address-not-on-host", "host-in-no-group", "unit-name-taken", "p
 
 
 WARNS: list[tuple[str, str, Callable[[World], t.Any]]] = [
-    ("duplicate-flag", "node-1", problem("duplicate_flag")),
+    ("duplicate-flag", "node-1", problem("duplicate-flag")),
     ("short-block-time", "node-1", change_sequencer(block_time_s=0.499)),
     ("application-data-elsewhere", "node-1", change_host("node-1", store_databases=["testapp"])),
     ("flush-order-unknown", "node-1", change_host("node-1", store_databases=["blocks", "state"])),
@@ -356,7 +357,6 @@ WARNS: list[tuple[str, str, Callable[[World], t.Any]]] = [
     ("public-address", "node-3", change_member("node-3", address="8.8.8.8")),
     ("namespace-unknown", "node-1", change_sequencer(namespaces={})),
     ("pending-limit", "node-1", setting("node.max_pending_headers_and_data", "100")),
-    ("forced-inclusion", "node-1", setting("da.forced_inclusion_namespace", "forced")),
     ("blanks-in-peers", "node-1", setting("p2p.peers", "/ip4/a, /ip4/b")),
     ("rpc-exposed", "node-1", setting("rpc.address", "0.0.0.0:7331")),
     ("service-on-sequencer", "node-1", setting("da.address", "http://10.0.0.1:7980")),
@@ -404,6 +404,18 @@ def test_how_long_forced_inclusion_stops_a_chain(world, block_time, da_block_tim
     assert expected_text in reported
     world["options"]["overrides"] = {"da.forced_inclusion_namespace": ""}
     assert found(world) == ({("short-block-time", "warn", "node-1")} if block_time < 0.5 else set())
+
+
+@pytest.mark.parametrize(
+    ("state", "accepted", "severity"),
+    [("single", False, "block"), ("single", True, "warn"), ("cluster", False, "warn"), ("regroup", False, "warn")],
+)
+def test_forced_inclusion_refuses_only_a_first_cluster_that_has_not_accepted_it(world, state, accepted, severity):
+    setting("da.forced_inclusion_namespace", "forced")(world)
+    world["options"]["state"] = state
+    evidence = make_evidence(**world)._replace(accepts_forced_inclusion=accepted)
+    (verdict,) = (verdict for verdict in run_preflight(evidence) if verdict.id == "forced-inclusion")
+    assert (verdict.severity, "evnode_accept_forced_inclusion" in verdict.remedy) == (severity, not accepted)
 
 
 def test_half_a_second_is_no_short_block_time(world):
@@ -610,7 +622,7 @@ def started(kind: str, **values: t.Any) -> dict[str, t.Any]:
     return node(runs_as="process", origin={"kind": kind, "unit": None, "container": None, "process": process, **values})
 
 
-@pytest.mark.parametrize("cause", ["unit_missing", "not_evnode", "unit_inactive"])
+@pytest.mark.parametrize("cause", ["unit-missing", "not-evnode", "unit-inactive"])
 @pytest.mark.parametrize(
     ("nodes", "check_id", "remedy"),
     [
@@ -632,7 +644,7 @@ def started(kind: str, **values: t.Any) -> dict[str, t.Any]:
 def test_unit_without_the_sequencer_is_one_finding(world, cause, nodes, check_id, remedy):
     """Everything read through that unit describes something else, and the node outside it produces the blocks."""
     problem(cause)(world)
-    problem("home_unknown")(world)
+    problem("home-unknown")(world)
     change_host("node-1", strays=nodes, listening={"5001": True}, listeners={"5001": "evm[9]"})(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
     (reported,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
@@ -641,14 +653,14 @@ def test_unit_without_the_sequencer_is_one_finding(world, cause, nodes, check_id
 
 
 def test_a_restored_home_is_one_finding(world):
-    problem("restored_home")(world)
+    problem("restored-home")(world)
     change_host("node-1", raft_dir_entries=["raft-log.db"])(world)
     assert [verdict.id for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok"] == [
         "restored-home"
     ]
 
 
-@pytest.mark.parametrize(("cause", "runs"), [("unit_missing", True), ("unit_inactive", True), ("not_evnode", False)])
+@pytest.mark.parametrize(("cause", "runs"), [("unit-missing", True), ("unit-inactive", True), ("not-evnode", False)])
 def test_a_sequencer_on_another_host_is_left_alone(world, cause, runs):
     problem(cause)(world)
     change_host("node-2", unit_exists=True, unit_active=True)(world)
@@ -659,7 +671,7 @@ def test_a_sequencer_on_another_host_is_left_alone(world, cause, runs):
 
 def test_second_node_is_not_to_be_stopped_while_the_first_is_stalled(world):
     change_host("node-1", strays=[node()])(world)
-    for cause, start in ((None, "stop that process"), ("chain_stalled", "find out which of the two nodes produces")):
+    for cause, start in ((None, "stop that process"), ("chain-stalled", "find out which of the two nodes produces")):
         if cause:
             problem(cause)(world)
         (remedy,) = (verdict.remedy for verdict in run_preflight(make_evidence(**world)) if verdict.id == "second-node")
@@ -718,7 +730,7 @@ def test_a_raft_port_may_refuse_only_new_members(world, joining, reported):
 
 
 def test_remedy_that_restarts_the_sequencer_states_the_downtime(world):
-    entry = {"id": "namespace_missing", "found": "none", "remedy": "set it, and start again", "ends_with_restart": True}
+    entry = {"id": "namespace-missing", "found": "none", "remedy": "set it, and start again", "ends_with_restart": True}
     world["sequencer"].update(problems=[entry], block_time_s=3.0)
     (remedy,) = (verdict.remedy for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
     assert remedy == "set it, and start again (about 8 s of downtime)"
@@ -824,8 +836,8 @@ def test_same_warning_on_several_hosts_is_merged(world):
 @pytest.mark.parametrize(
     ("name", "overrides"),
     [
-        ("catchup_timeout", {"node.catchup_timeout": "0s"}),
-        ("da_address_missing", {"da.address": "http://10.0.0.9:7980"}),
+        ("catchup-timeout", {"node.catchup_timeout": "0s"}),
+        ("da-address-missing", {"da.address": "http://10.0.0.9:7980"}),
     ],
 )
 def test_a_setting_that_the_overrides_correct_for_all_members(world, name, overrides):
@@ -857,7 +869,10 @@ def test_tools_for_a_copy_are_needed_only_on_the_hosts_that_copy(world):
 @pytest.mark.parametrize(
     ("options", "packages"),
     [
-        ({}, {"warn": "iputils-ping nftables"}),
+        ({}, {"block": "nftables", "warn": "iputils-ping"}),
+        ({"state": "regroup"}, {"block": "nftables", "warn": "iputils-ping"}),
+        ({"state": "cluster"}, {"warn": "iputils-ping nftables"}),
+        ({"state": "replace"}, {"warn": "iputils-ping nftables"}),
         ({"close_raft_ports": False}, {"warn": "iputils-ping"}),
         ({"intake_ports": [8545]}, {"block": "nftables", "warn": "iputils-ping"}),
     ],
@@ -870,11 +885,6 @@ def test_the_severity_of_a_missing_nft_depends_on_its_use(world, options, packag
     } == packages
 
 
-def test_a_python_without_in_memory_files_is_refused(world):
-    world["hosts"]["node-2"]["python_lacks"] = ["os.memfd_create"]
-    assert found(world) == {("python-incomplete", "block", "node-2")}
-
-
 @pytest.mark.parametrize(
     ("feature", "check"), [("socket_destroy", "no-socket-destroy"), ("rename_exchange", "no-rename-exchange")]
 )
@@ -884,12 +894,9 @@ def test_a_missing_kernel_feature_is_a_warning(world, feature, check):
     assert found(world) == {(check, "warn", "node-3")}
 
 
-@pytest.mark.parametrize(
-    ("setting", "state", "check"),
-    [(0, "open", None), (0, "filtered", "copy-port-filtered"), (40000, "filtered", "port-filtered")],
-)
-def test_the_copy_port_has_to_pass_the_firewall(world, setting, state, check):
-    world["options"].update(seed="copy", numbers={"evnode_copy_port": setting})
+@pytest.mark.parametrize(("state", "check"), [("open", None), ("filtered", "port-filtered")])
+def test_the_copy_port_has_to_pass_the_firewall(world, state, check):
+    world["options"].update(seed="copy", numbers={"evnode_copy_port": 40000})
     world["hosts"]["node-1"]["copy_ports"] = [40000]
     world["ports"]["node-2"].append({"peer": "node-1", "port": 40000, "state": state, "reason": "no answer"})
     assert found(world) == ({(check, "block", "node-2 -> node-1")} if check else set())
@@ -900,7 +907,7 @@ def test_the_copy_port_has_to_pass_the_firewall(world, setting, state, check):
     [((-0.2, 0.2), (-0.2, 0.2), 0), ((2.8, 3.2), (-0.2, 0.2), 2.6), ((-0.2, 0.2), (2.8, 3.2), 2.6)],
 )
 def test_clock_offset_is_the_provable_minimum(one, other, seconds):
-    assert hosts.min_clock_offset(one, other) == pytest.approx(seconds)
+    assert min_clock_offset(one, other) == pytest.approx(seconds)
 
 
 def test_a_slow_connection_proves_nothing_about_a_clock(world):
@@ -1192,8 +1199,18 @@ def test_every_reth_must_replace_and_persist_blocks(
     world: World, name: str, flags: dict[str, str], check_id: str | None
 ) -> None:
     with_clients(world)
-    world["hosts"][name]["reth"] = {"unit": "reth", "is_managed": False, "flags": flags}
-    assert found(world) == ({(check_id, "warn", name)} if check_id else set())
+    world["hosts"][name]["reth"] = {"unit": "reth", "flags": flags, "can_rebuild_block": True}
+    severity = "block" if check_id == "execution-rollback" else "warn"
+    assert found(world) == ({(check_id, severity, name)} if check_id else set())
+    world["options"]["state"] = "cluster"
+    assert not check_id or (check_id, "warn", name) in found(world)
+
+
+def test_a_flag_that_this_reth_lacks_is_not_demanded(world: World) -> None:
+    with_clients(world)
+    world["hosts"]["node-1"]["reth"] = {"unit": "reth", "flags": {THRESHOLD: "0"}, "can_rebuild_block": False}
+    (verdict,) = (verdict for verdict in run_preflight(make_evidence(**world)) if verdict.severity != "ok")
+    assert verdict.severity == "warn" and verdict.remedy.startswith("upgrade the client")
 
 
 def test_a_joiner_that_follows_already_may_have_a_client_with_blocks(world):
@@ -1260,3 +1277,65 @@ def test_members_must_keep_the_block_of_their_raft_snapshot(world, state, overri
     change_options(state=state, overrides=overrides)(world)
     verdicts = run_preflight(make_evidence(**world))
     assert [verdict.severity for verdict in verdicts if verdict.id == "pruning-too-short"] == severities
+
+
+def dial_sequencer(world: World, listen: str, address: str, state: str) -> None:
+    world["sequencer"]["effective"]["p2p.listen_address"] = {"value": listen, "origin": "default"}
+    for number, member in enumerate(world["members"], 1):
+        member["address"] = f"{address[:-1]}{number}"
+    world["ports"]["node-2"].append({"peer": "node-1", "port": 7676, "state": state, "reason": "Connection refused"})
+
+
+@pytest.mark.parametrize(
+    ("listen", "address", "advised"),
+    [
+        ("/ip4/0.0.0.0/tcp/7676", "fd00::1", "/ip6/::/tcp/7676"),
+        ("/ip4/0.0.0.0/udp/7676/quic-v1", "fd00::1", "/ip6/::/udp/7676/quic-v1"),
+        ("/ip6/::/tcp/7676", "10.0.0.1", "/ip4/0.0.0.0/tcp/7676"),
+        ("/ip4/203.0.113.7/tcp/7676", "10.0.0.1", "/ip4/0.0.0.0/tcp/7676"),
+    ],
+)
+def test_the_sequencer_has_to_listen_where_the_members_dial(world, listen, address, advised):
+    dial_sequencer(world, listen, address, "refused")
+    (error,) = (result for result in run_preflight(make_evidence(**world)) if result.severity != "ok")
+    assert (error.id, error.severity, error.member) == ("p2p-other-address", "block", "node-1")
+    assert f"p2p.listen_address to {advised} " in error.remedy and "s of downtime" in error.remedy
+    assert ("If full nodes" in error.remedy) is (listen[:4] != advised[:4])
+
+
+@pytest.mark.parametrize(
+    ("listen", "address", "state", "expected"),
+    [
+        ("/ip6/::/tcp/7676", "fd00::1", "open", set()),
+        ("/ip6/fd00:0::1/tcp/7676", "fd00::1", "open", set()),
+        pytest.param("/ip4/203.0.113.7/tcp/7676", "10.0.0.1", "open", set(), id="forwarded"),
+        pytest.param("/ip6/::/tcp/7676", "fd00::1", "refused", {"port-filtered"}, id="a firewall rejects"),
+        pytest.param("/ip4/0.0.0.0/udp/7676/quic-v1", "10.0.0.1", "refused", set(), id="not TCP"),
+    ],
+)
+def test_a_refusal_by_a_listening_sequencer_is_a_firewall(world, listen, address, state, expected):
+    dial_sequencer(world, listen, address, state)
+    assert {identity for identity, _severity, _member in found(world)} == expected
+
+
+@pytest.mark.parametrize(
+    ("state", "listen", "is_refused"),
+    [
+        ("regroup", "/ip4/0.0.0.0/tcp/7676", True),
+        ("regroup", "/ip6/fd00::99/tcp/7676", False),
+        ("replace", "/ip4/0.0.0.0/tcp/7676", False),
+        ("cluster", "/ip4/0.0.0.0/tcp/7676", False),
+    ],
+)
+def test_a_change_of_the_ip_version_is_refused_before_its_rollback(world, state, listen, is_refused):
+    dial_sequencer(world, listen, "fd00::1", "refused")
+    world["options"]["state"] = state
+    remedies = [result.remedy for result in network.check_p2p_listener(make_evidence(**world))]
+    assert [typed_command("rollback") in remedy for remedy in remedies] == [True] * is_refused
+
+
+def test_members_with_different_ip_versions_are_refused(world):
+    world["members"][1]["address"] = "fd00::2"
+    (error,) = (result for result in run_preflight(make_evidence(**world)) if result.severity != "ok")
+    assert (error.id, error.severity) == ("mixed-ip-versions", "block")
+    assert error.message.endswith("and IPv6 on node-2.")

@@ -249,7 +249,7 @@ def test_no_configuration_is_made_without_a_home() -> None:
     chain = Chain()
     home_unknown(chain)
     with pytest.raises(HaError, match="has no --home"):
-        chain.reading().material()
+        chain.reading().secret_config()
 
 
 @pytest.mark.parametrize(("cluster", "first_step"), [(0, "stop its unit"), (1, f"run {typed_command('status')}")])

@@ -45,14 +45,14 @@ def test_the_p2p_port_is_probed_only_if_it_is_known(sequencer: dict, probed: lis
     [("node-1", "single", [5001]), ("node-2", "single", [5001, 5002, 7676]), ("node-2", "cluster", [])],
 )
 def test_no_port_of_a_live_node_is_opened(host: str, state: str, opened: list[int]) -> None:
-    known = inventory(host, state=state, sequencer={"ports": {"p2p": 7676, "rpc": 5002}})
+    known = inventory(host, state=state, sequencer={"ports": {"p2p": 7676, "rpc": 5002}, "execution": None})
     assert probed_ports.preflight_ports(known)["opened"] == opened
 
 
 @pytest.mark.parametrize(
     ("port", "client", "opened"),
     [
-        (0, "geth", [0]),
+        (0, "geth", [5100, 5101]),
         (2222, "", [2222]),
         (2222, "geth", [2222, 2223]),
         (5000, "geth", [5000]),
@@ -62,8 +62,9 @@ def test_no_port_of_a_live_node_is_opened(host: str, state: str, opened: list[in
     ],
 )
 def test_the_source_opens_its_usable_copy_ports(port: int, client: str, opened: list[int]) -> None:
-    settings = {"node-1": {"evnode_copy_port": port, "evnode_execution_service": client}}
-    known = inventory("node-1", settings, execution_rpc={"node-1": "http://127.0.0.1:8545"})
+    sequencer = {**CHAIN["sequencer"], "execution": {"eth_url": "http://127.0.0.1:8545"} if client else None}
+    found = {"execution_units": {"node-1": client}, "client_copy_problem": ""}
+    known = inventory("node-1", {"node-1": {"evnode_copy_port": port}}, sequencer=sequencer, **found)
     assert probed_ports.preflight_ports(known)["for_copy"] == opened
 
 

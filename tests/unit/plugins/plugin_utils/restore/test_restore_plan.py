@@ -18,6 +18,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup import
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._backup.manifest import BackupError
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._system.errors import HaError
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore import gate
+from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.inputs import require_inputs
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.plan import Restore, build_restore
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._restore.source import (
     confirmed_overrides,
@@ -77,10 +78,13 @@ def build(tmp_path: Path) -> t.Callable[..., Restore]:
         defaults = {
             "evnode_program": str(tmp_path / "node"),
             "evnode_restore_secrets": str(tmp_path),
+            "evnode_restore_sha256": "none",
             "evnode_config_overrides": {"da.auth_token": "token", "raft.trailing_logs": 5},
         }
         source = from_backup("id", files, "ev-node", confirmed_overrides(inventory_of(**settings)))
-        return build_restore(inventory_of(**{**defaults, **settings}), source)
+        restore = build_restore(inventory_of(**{**defaults, **settings}), source)
+        require_inputs(source, restore.missing)
+        return restore
 
     return run
 
@@ -125,10 +129,6 @@ def test_environment_files_are_written_only_to_the_collections_directory(
         ({"manifest": {"height": "8"}}, "height .* invalid"),
         ({"manifest": {"unit": "other"}}, "Correct evnode_service"),
         ({"manifest": {"required_secrets": ["../key"]}}, "required_secrets .* invalid"),
-        (
-            {"manifest": {"command_line": ["node", "start", "--evm.eth-url=http://127.0.0.1:1"]}},
-            "evnode_execution_service",
-        ),
         ({"manifest": {"command_line": ["node", "start", "--api-key=<hidden>"]}}, "evnode_application_flags"),
         ({"node": {"home": "/$HOME/sub"}}, "node.home .* invalid"),
         ({"node": {"jwt_file": HOME + "/{{ 1 }}"}}, "node.jwt_file .* invalid"),
@@ -145,6 +145,8 @@ def test_environment_files_are_written_only_to_the_collections_directory(
         ),
         ({"manifest": {"command_line": ["node", "start", "--evm.jwt-secret-file=/etc/a"]}}, "sets jwt_file to /etc/a"),
         ({"evnode_restore_sha256": "0" * 64}, "but evnode_restore_sha256 is"),
+        ({"evnode_restore_sha256": ""}, "the checksum that the backup run printed, in evnode_restore_sha256"),
+        ({"evnode_program": "", "evnode_restore_sha256": "id"}, "the node binary in evnode_program"),
         ({"node": {"user": "-o"}}, "node.user .* invalid"),
         ({"node": {"db_path": f"{HOME}/../../other"}}, "node.db_path .* invalid"),
         ({"node": {"home": "relative"}}, "node.home .* invalid"),
@@ -155,7 +157,7 @@ def test_environment_files_are_written_only_to_the_collections_directory(
         ({"node": {"binary_sha256": "0" * 64}}, "not the binary that wrote the backup"),
         ({"evnode_program_sha256": "0" * 64}, "but evnode_program_sha256 is"),
         ({"evnode_overrides": {"home": "/srv/node"}}, "keeps the accounts and paths"),
-        ({"evnode_restore_secrets": ""}, "does not contain: passphrase, signer.json"),
+        ({"evnode_restore_secrets": ""}, "evnode_restore_secrets, with passphrase; signer.json"),
         ({"evnode_config_overrides": {}}, "da.auth_token in evnode_config_overrides"),
     ],
 )
@@ -254,7 +256,7 @@ def test_block_production_needs_evidence_and_confirmation(found: t.Any, settings
     ("settings", "message"),
     [
         ({"evnode_restore_from": "backup"}, "the absolute path of the backup"),
-        ({"evnode_program": ""}, "the node binary"),
+        ({"evnode_program": "node"}, "the node binary"),
         ({"evnode_program": "http://127.0.0.1/node"}, "a URL with evnode_program_sha256"),
         ({"evnode_restore_secrets": __file__}, "a directory on the controller"),
         ({"evnode_restore_full_nodes": ["http://127.0.0.1:7331"]}, "RPC addresses such as"),
@@ -274,7 +276,7 @@ def test_a_vaulted_setting_stays_off_the_command_line(
     manifest = {"command_line": ["node", "start", "--evnode.da.address=<hidden>"]}
     overrides = {"da.auth_token": "token", "da.address": "http://127.0.0.1:7980/canary"}
     files = contents(build(manifest=manifest, evnode_config_overrides=overrides))
-    assert {Path(path).name for path, text in files.items() if "canary" in text} == {"evnode.yaml"}
+    assert {Path(path).name for path, text in files.items() if "canary" in text} == {"evnode.yaml", "node.json"}
 
 
 @pytest.mark.parametrize("name", ["variables.env", "etc-node"])
@@ -292,7 +294,7 @@ def test_variables_that_load_code_need_the_operator(build: t.Callable[..., Resto
 def test_the_jwt_secret_of_the_manifest_is_accepted(build: t.Callable[..., Restore], path: str) -> None:
     node = {"jwt_file": f"{HOME}/jwt", "working_directory": HOME}
     manifest = {"command_line": ["node", "start", "--evm.jwt-secret-file", path]}
-    assert build(node, manifest, {"jwt": b"00"}, evnode_execution_service="geth").root_paths == []
+    assert build(node, manifest, {"jwt": b"00"}).root_paths == []
 
 
 def test_root_writes_only_at_confirmed_paths(build: t.Callable[..., Restore]) -> None:
@@ -409,7 +411,7 @@ def test_the_binary_hides_no_command_of_the_host(
         build(binary, evnode_overrides=binary),
         build(binary, evnode_restore_sha256="id"),
     ):
-        restore_checks._refuse_hidden_command(restore.plan)
+        assert restore_checks._find_hidden_command(restore.plan) is None
 
 
 @pytest.mark.parametrize("key", sorted(NODE))

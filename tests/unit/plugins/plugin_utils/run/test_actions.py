@@ -50,7 +50,7 @@ TABLE = """
 status            runs   runs     runs      runs    runs   runs   runs    runs     runs    runs    runs
 repair            down   down     runs      runs    down   down   down    runs     down    down    down
 adopt             runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
-backup            SINGLE UNREAD   runs      runs    down   down   FIRST   runs     down    down    down
+backup            SINGLE UNREAD   runs      runs    down   down   FIRST   MEMBERS  down    down    down
 restore           runs   UNREAD   runs      runs    UNREAD UNREAD UNREAD  runs     runs    runs    runs
 lead              SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  QUORUM  QUORUM  down
 restart           SINGLE UNREAD   runs      runs    QUORUM down   FIRST   MEMBERS  QUORUM  QUORUM  down

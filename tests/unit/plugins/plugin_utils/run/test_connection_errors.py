@@ -36,5 +36,14 @@ def test_known_cause_gets_one_sentence_with_its_remedy(message: str, shown: str)
     assert "\n" not in simplify_error(message)
 
 
+@pytest.mark.parametrize(
+    ("message", "state"), [(CHANGED, "has changed"), ("Host key verification failed.", "is unknown")]
+)
+def test_a_job_gets_no_advice_that_needs_a_shell(monkeypatch, message, state):
+    monkeypatch.setenv("ORIGINAL_STDOUT_CALLBACK", "")
+    shown = simplify_error(message)
+    assert state in shown and shown.endswith("awx/README.md#host-keys") and "ssh" not in shown
+
+
 def test_other_messages_are_unchanged() -> None:
     assert simplify_error("Permission denied (publickey).\r\n") == "Permission denied (publickey).\r\n"

@@ -80,7 +80,7 @@ def test_differences_between_inventory_and_cluster_are_listed():
             "host was wiped or permanently destroyed, run with -e evnode_wiped=node-2 to replace it with this one, "
             "without downtime.",
             "node-3 (node-3) is at 10.0.0.3:5001 in the cluster and at 10.0.0.33:5001 in the inventory.",
-            "node-6 (node-6) is not a member of the cluster.",
+            "node-6 is not a member of the cluster.",
             "node-4 at 10.0.0.4:5001 is a member of the cluster but is not in the inventory.",
             "node-5 at 10.0.0.5:5001 is a member of the cluster but is not in the inventory.",
         ],

@@ -11,6 +11,7 @@ import typing as t
 import pytest
 
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.config import OnDisk
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._types.installed import InstalledSettings
 from ansible_collections.evnode.sequencer_ha.plugins.plugin_utils._config.original import Original
 from tests.unit.plugins.action.test_decide import members, run_decision
 from tests.unit.plugins.plugin_utils.operations.test_restart import UNREACHABLE, cluster
@@ -202,7 +203,7 @@ def test_a_majority_that_missed_a_forced_rollback_is_not_started(target: str | N
     stopped = ["node-4", "node-5", "node-6", "node-7"]
     for name in stopped:
         reading = {"report": {"mode": "raft", "runs": False, "cluster": 1, "log": 9, "recorded": {}}}
-        hosts[name] = {**hosts[name], "raft_bootstrap_recorded": reading, "raft_bootstrap_outage": reading}
+        hosts[name] = {**hosts[name], "recovery_recorded": reading, "recovery_outage": reading}
     recovery = Discovery("repair", hosts).decide("recover_from_outage")
     assert recovery["start"] == ([] if target else stopped)
     assert ("according to node-3, a rollback has ended their cluster" in recovery["sentence"]) == bool(target)
@@ -249,7 +250,10 @@ def test_repair_names_the_replacement_of_a_blank_host() -> None:
 @pytest.mark.parametrize(("first", "is_refused"), [(None, True), ({}, False)])
 def test_repair_changes_the_watch_port_only_with_all_members(first: t.Any, is_refused: bool) -> None:
     profile = cluster(5)["node-1"]["discovery_self"]["sequencer"]
-    hosts = {name: member(installed={"watch_port": 9310}, **profile) for name in cluster(5)}
+    hosts = {
+        name: member(installed={**complete(InstalledSettings, {"watch_port": 9310}), "has_services": True}, **profile)
+        for name in cluster(5)
+    }
     run = Discovery("repair", {**hosts, **({"node-4": UNREACHABLE} if first is None else {})}, evnode_watch_port=9400)
     assert ("evnode_watch_port: 9400, which all members" in run.decide("check_repair").get("msg", "")) == is_refused
 

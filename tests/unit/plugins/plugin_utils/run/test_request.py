@@ -55,7 +55,7 @@ def test_the_tags_that_molecule_skips_are_accepted() -> None:
 def test_untested_ansible_blocks_migration_but_not_other_actions(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(_request, "ANSIBLE", "2.14.18")
     for tags in ([], ["plan"], ["cutover"]):
-        with pytest.raises(HaError, match=r"with ansible-core >=2\.16\.0, but this is 2\.14\.18"):
+        with pytest.raises(HaError, match=r"with ansible-core >=2\.22\.0, but this is 2\.14\.18"):
             requested(*tags)
     for tag in ("status", "rollback", "restart"):
         assert requested(tag) == {tag}
@@ -87,10 +87,60 @@ def test_only_members_are_restarted_or_rebuilt(tag: str, settings: dict[str, t.A
         requested(tag, **settings)
 
 
-def test_a_requested_restart_is_not_ignored_by_a_run_without_tags(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: {"evnode_restart": "all"})
-    with pytest.raises(HaError, match="--tags restart instead"):
-        requested(evnode_restart="all")
+@pytest.mark.parametrize("tag", ["all", "plan", "repair", "remove"])
+@pytest.mark.parametrize(
+    ("setting", "value", "action"),
+    [
+        ("evnode_restart", "all", "restart"),
+        ("evnode_program", "/new/evnode", "restart"),
+        ("evnode_reboot", "true", "restart"),
+        ("evnode_adopt_undo", "true", "adopt"),
+        ("evnode_leader", "node-2", "lead"),
+        ("evnode_rollback_trust", "node-2", "rollback"),
+        ("evnode_restore_from", "/backup", "restore"),
+    ],
+)
+def test_the_setting_of_an_action_is_not_ignored_by_another_run(monkeypatch, tag, setting, value, action):
+    assert tag in requested(tag, **{setting: value}), "the inventory may have it"
+    monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: {setting: value})
+    with pytest.raises(HaError, match=f"{setting} has no effect in this run.* --tags {action}$"):
+        requested(tag, **{setting: value})
+
+
+def test_what_an_awx_workflow_passes_on_requests_nothing(monkeypatch):
+    given = {"evnode_leader": "node-2", "evnode_summary": "text", "evnode_reboot": "false", "evnode_program": ""}
+    monkeypatch.setattr(_request, "load_extra_vars", lambda _loader: given)
+    assert requested(**given) == {"all"}
+
+
+@pytest.mark.parametrize("setting", ["evnode_program", "evnode_execution_program"])
+def test_a_workflow_upgrades_only_to_a_checksum(setting):
+    def request(job, **settings):
+        groups = {"evnode_members": NAMES, "evnode_sequencer": NAMES[:1], "evnode_joiners": NAMES[1:]}
+        variables = {"ansible_run_tags": ["restart"], "groups": groups, "hostvars": dict.fromkeys(NAMES, settings)}
+        return _request.request(Run({**variables, **job}, ["always"]))["tags"]
+
+    workflow, file = {"awx_workflow_job_id": 7}, {setting: "/runner/project/binary"}
+    with pytest.raises(HaError, match=f"In a workflow, {setting} needs {setting}_sha256"):
+        request(workflow, **file)
+    assert request(workflow, **file, **{f"{setting}_sha256": "a" * 64}) == request({}, **file) == ["restart"]
+
+
+def test_every_setting_that_is_documented_for_one_action_is_tied_to_it():
+    for setting, spec in _request.specs().items():
+        if named := re.match(r"With C\((\w+)\)", "".join(spec["description"])):
+            assert named[1] in _request.RULES[setting].actions, setting
+
+
+@pytest.mark.parametrize("tag", ["all", "prepare", "cutover", "restart", "backup", "remove"])
+def test_an_unknown_setting_in_the_inventory_stops_a_run_that_changes_something(tag):
+    with pytest.raises(HaError, match=r"inventory: evnode_self_repiar \(did you mean evnode_self_repair\?\)"):
+        requested(tag, evnode_self_repiar=False)
+
+
+@pytest.mark.parametrize("tag", ["status", "plan", "verify", "repair", "rollback"])
+def test_it_stops_no_run_that_reads_or_ends_an_outage(tag):
+    assert tag in requested(tag, evnode_self_repiar=False)
 
 
 def test_leader_passed_on_by_an_earlier_job_is_not_a_request() -> None:
@@ -154,9 +204,27 @@ def test_setting_that_names_no_member_fails_immediately(setting: str) -> None:
     assert requested("status", **{setting: "node-4"}) == {"status"}
 
 
-def test_repair_takes_no_stage() -> None:
-    with pytest.raises(HaError, match="The tags repair and cutover cannot be combined"):
-        requested("repair", "cutover")
+@pytest.mark.parametrize("action", _request.ACTIONS)
+@pytest.mark.parametrize("stage", ["plan", "cutover", "prepare", "all"])
+def test_an_action_takes_no_stage(action: str, stage: str) -> None:
+    with pytest.raises(HaError, match=f"The tags {action} and {stage} cannot be combined"):
+        requested(action, stage)
+
+
+@pytest.mark.parametrize(
+    ("name", "arguments", "shown"),
+    [
+        ("migrate.yml", ["--tags", "rollback,plan"], "--tags rollback --check"),
+        ("migrate.yml", ["--tags", "rollback", "--skip-tags", "rollback"], "--skip-tags rollback cannot be used"),
+        ("site.yml", ["--tags", "site,rollback"], "The tags rollback and site cannot be combined"),
+    ],
+)
+def test_what_does_not_look_like_a_rollback_contacts_no_host(tmp_path, name, arguments, shown):
+    (tmp_path / "hosts").write_text("[evnode_members]\nnode-1 ansible_host=127.0.0.1 ansible_port=1\n")
+    (tmp_path / "site.yml").write_text(f"- import_playbook: {CHECKOUT / 'migrate.yml'}\n  tags: [site]\n")
+    done = playbook.run(tmp_path, name if name == "site.yml" else str(CHECKOUT / name), *arguments)
+    assert done.returncode and shown in " ".join(done.stdout.split()), done.stdout
+    assert "could not be queried" not in done.stdout
 
 
 def test_one_time_setting_in_the_inventory_is_reported() -> None:
@@ -201,6 +269,7 @@ def test_repair_has_no_play_of_a_migration() -> None:
         *("Install the node on the new members", "Copy the signing key to the new members"),
         *("Check that peer IDs are unique", "Sync chain data to the new members", "Write the cluster configuration"),
         *("Replace a lost member without downtime", "Cut over to the cluster"),
+        *("Remove the admin API, and open the RPC port", "Give the full nodes all members as peers"),
     }
 
 

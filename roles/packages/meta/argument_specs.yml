@@ -1,0 +1,3 @@
+---
+# The discovery role validates all settings, once per run.
+argument_specs: {}

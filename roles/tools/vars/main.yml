@@ -1,0 +1,2 @@
+---
+tools_missing_packages: "{{ lookup('evnode.sequencer_ha.run_value', 'packages')[inventory_hostname] | default([]) }}"
