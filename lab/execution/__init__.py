@@ -34,7 +34,8 @@ _WS_FLAGS = "--ws --ws.addr 0.0.0.0"
 _RETH_FLAGS = os.environ.get("RETH_FLAGS", "")
 if "--ws" not in _RETH_FLAGS:  # reth refuses a repeated flag
     _RETH_FLAGS += f" {_WS_FLAGS}"
-_GETH_ARGUMENTS = f"""--datadir {HOME} --networkid 7331 --nodiscover --nat none --ipcdisable \\
+# With its log index, geth starts an eth_getLogs over at every new block, so one that takes longer never returns.
+_GETH_ARGUMENTS = f"""--datadir {HOME} --networkid 7331 --nodiscover --nat none --ipcdisable --history.logs.disable \\
     --syncmode full --gcmode archive --verbosity 3 --http --http.api eth,net,web3,txpool,debug,testing {_WS_FLAGS}"""
 _RETH_ARGUMENTS = f"""node --datadir {HOME}/data --chain {HOME}/genesis.json {reth.LAB_FLAGS} \\
     {reth.BUILD_FLAG} {_RETH_FLAGS}"""

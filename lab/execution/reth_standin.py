@@ -187,7 +187,7 @@ def run(options: dict[str, str]) -> int:
     command = [
         *(_GETH, "--config", settings, "--datadir", data, "--networkid=7331", "--nodiscover", "--nat=none"),
         f"--nodekey={key}",
-        *("--ipcdisable", "--syncmode=full", "--gcmode=archive", "--txpool.nolocals"),
+        *("--ipcdisable", "--syncmode=full", "--gcmode=archive", "--history.logs.disable", "--txpool.nolocals"),
         *("--http", f"--http.port={_ETH_PORT}", "--http.api=admin,eth,net,txpool,debug,testing"),
         *("--ws", f"--ws.port={_WS_PORT}", f"--ws.api={options.get('ws.api', 'eth,net,web3')}"),
         *(f"--authrpc.port={_ENGINE_PORT}", f"--authrpc.jwtsecret={secret}"),

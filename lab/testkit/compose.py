@@ -100,6 +100,7 @@ _GETH = """\
     command:
       - --syncmode=full
       - --gcmode=archive
+      - --history.logs.disable
       - --log.file=/var/log/geth.log
       - --http
       - --http.addr=0.0.0.0
