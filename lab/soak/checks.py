@@ -74,16 +74,19 @@ def _find_gaps(record: Record) -> Iterator[str]:
         return any(event.began_at <= at <= find_end(event) + HELD_S for at in record.client_restarts)
 
     excusing = [event for event in record.events if event.hits_wallet or restarts_client(event)]
+    # A member whose node stays stopped closes its WebSockets, but keeps its filters.
+    closing = [*excusing, *(event for event in record.events if event.is_at_wallet and event.keeps_node_stopped)]
     # After a longer fault, the subscription may have reconnected to the leader, and end with the next leader change.
     ends = sorted(gap.at for gap in record.gaps if gap.what == "the subscription ended")
-    long_faults = [event for event in excusing if find_end(event) - event.began_at > _RESTART_GRACE_S]
+    long_faults = [event for event in closing if find_end(event) - event.began_at > _RESTART_GRACE_S]
     moved_at = [min((at for at in ends if at > find_end(event)), default=math.inf) for event in long_faults]
     times: dict[str, list[float]] = defaultdict(list)
     for gap in record.gaps:
         is_of_subscription = gap.what in ("the subscription ended", "a head was missed")
         if is_of_subscription and any(abs(gap.at - at) <= _MAX_WAIT_S for at in moved_at):
             continue
-        if not any(event.began_at - HELD_S <= gap.at <= find_end(event) + HELD_S for event in excusing):
+        events = closing if is_of_subscription else excusing
+        if not any(event.began_at - HELD_S <= gap.at <= find_end(event) + HELD_S for event in events):
             times[gap.what].append(gap.at)
     for what, unexcused in times.items():
         yield f"{what} {len(unexcused)} times while the wallet's member was well, {_since(record, min(unexcused))}"

@@ -162,6 +162,7 @@ def build_event(kind: str, target: Target, now: float, wallet_host: Host | None 
         is_at_wallet=is_at_wallet,
         hits_wallet=is_at_wallet and fault.cuts_off,
         kills_client=fault.kills_client,
+        keeps_node_stopped=bool(fault.remedied_reason),
         ended_at=now,
     )
 

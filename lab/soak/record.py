@@ -25,6 +25,7 @@ class Event:
     is_at_wallet: bool = False
     hits_wallet: bool = False
     kills_client: bool = False
+    keeps_node_stopped: bool = False
     ended_at: float = 0.0
     in_sync_at: float = 0.0
     healthy_at: float = 0.0

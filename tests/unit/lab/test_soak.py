@@ -20,6 +20,7 @@ from lab.soak.summary import format_table
 KILL = Event("kill", 100, "node-1", hits_leader=True, ended_at=100, healthy_at=130)
 HANG = Event("hung-application", 100, "node-1", hangs_requests=True, ended_at=250, healthy_at=280)
 CUT = Event("isolation", 100, "node-1", hits_wallet=True, ended_at=180, healthy_at=210)
+LOST = Event("lost-raft-directory", 100, is_at_wallet=True, keeps_node_stopped=True, ended_at=180, healthy_at=210)
 KILL_CLIENT = Event("kill-client", 100, "node-2", hits_leader=True, kills_client=True, ended_at=100.2, healthy_at=130)
 
 
@@ -56,6 +57,10 @@ def usage(memory_step, files_step, restart_every=100):
         ({"events": [CUT], "gaps": [Gap(250, "the subscription ended"), Gap(251, "a head was missed")]}, None),
         ({"events": [CUT], "gaps": [Gap(at, "the subscription ended") for at in (250, 300)]}, "ended 1 times"),
         ({"events": [CUT], "gaps": [Gap(250, "a log was missed")]}, "a log was missed"),
+        ({"events": [LOST], "gaps": [Gap(at, "the subscription ended") for at in (130, 300)]}, None),
+        ({"events": [LOST], "gaps": [Gap(110, "a head was missed")]}, None),
+        ({"events": [LOST], "gaps": [Gap(110, "a log was missed")]}, "a log was missed"),
+        ({"events": [LOST], "requests": lost_at(100)}, "were lost"),
         ({"requests": [Request(100, 28, "status 502", is_lost=False)]}, None),
         ({"requests": [Request(100, 60, "status 504", is_lost=False)]}, "no response"),
         ({"alerts": {"EvnodeMemberDown": [120]}}, None),
