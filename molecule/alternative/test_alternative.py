@@ -49,7 +49,8 @@ def installed(lab: Settings, directory: Path, tarball: Path) -> Controller:
 @pytest.fixture(scope="module")
 def workflow(lab: Settings, directory: Path) -> Awx:
     """A workflow whose plan job has run."""
-    result = Awx(lab, directory / "awx", {"evnode_intake_ports": [lab.layout.ports["app"]]})
+    settings = {"evnode_client_proxy": False, "evnode_intake_ports": [lab.layout.ports["app"]]}
+    result = Awx(lab, directory / "awx", settings)
     outcome = result.plan()
     assert outcome.code == 0 and "Cutover: stop" in outcome.text, outcome.tail()
     assert f"evnode_approved_plan={shorten(result.artifacts['evnode_approved_plan'])}" in outcome.text
