@@ -6,6 +6,7 @@
 
 from __future__ import annotations
 
+import array
 import fcntl
 import os
 import socket
@@ -56,7 +57,8 @@ def change(owner: Account, path: str, *, is_immutable: bool) -> None:
 
     def send(trusted_path: TrustedPath) -> None:
         with open_regular(trusted_path, follow_link=False) as file:
-            socket.send_fds(sender, [b"."], [file.fileno()])
+            # socket.send_fds imports array only now, and the account may be unable to read Python's files.
+            sender.sendmsg([b"."], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, array.array("i", [file.fileno()]))])
 
     with receiver, sender:
         with_account(owner, path, send, stream=sender.fileno())
