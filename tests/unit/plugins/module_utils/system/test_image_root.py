@@ -112,6 +112,7 @@ def test_an_archive_writes_to_its_own_directory_only(public_dir: Path) -> None:
             setuid = tarfile.TarInfo("setuid")
             setuid.mode = 0o6777
             archive.addfile(setuid)
+        file.flush()
         image_root.unpack(file.fileno(), str(public_dir / "root"), 0)
     assert list(victim.iterdir()) == []
     root = public_dir / "root"
