@@ -24,20 +24,34 @@ class Backoff(t.NamedTuple):
     """``attempts``: the repairs in a row. ``at``: the start of the last one, on the monotonic clock.
 
     ``transfer_term``: the term of the leader to which the last one has handed clients that got no answer.
+    ``frozen_at``: the DA-included height at which the last one has restarted a frozen follower. The methods take the
+    same for the next repair.
     """
 
     attempts: int = 0
     at: float = -math.inf
     transfer_term: int | None = None
+    frozen_at: int | None = None
 
     @property
     def allowed_at(self) -> float:
         return self.at + min(_MIN_PAUSE_S * 2.0 ** min(self.attempts - 1, _MAX_DOUBLINGS), _MAX_PAUSE_S)
 
-    def with_attempt(self, now: float, *, is_routine: bool = False) -> Backoff:
+    def has_advanced(self, frozen_at: int | None) -> bool:
+        """Return whether a follower is frozen at another block than before, so that a restart is likely to work.
+
+        A restart can itself freeze the height, by chance, at a block that the node has missed meanwhile.
+        """
+        return frozen_at is not None and frozen_at != self.frozen_at
+
+    def allows(self, now: float, frozen_at: int | None = None) -> bool:
+        return now >= (self.at + _MIN_PAUSE_S if self.has_advanced(frozen_at) else self.allowed_at)
+
+    def with_attempt(self, now: float, *, is_routine: bool = False, frozen_at: int | None = None) -> Backoff:
         """``is_routine``: the problem returns even if the repairs work, so a longer pause would only let it grow."""
         has_helped = now > self.allowed_at + _RESET_AFTER_S or (is_routine and now > self.at + _MIN_ROUTINE_INTERVAL_S)
-        return Backoff(1 if has_helped else self.attempts + 1, now)
+        attempts = self.attempts if self.has_advanced(frozen_at) else self.attempts + 1
+        return Backoff(1 if has_helped else attempts, now, frozen_at=frozen_at)
 
 
 _BACKOFF = Record("backoff.json", Backoff, mode=0o644, remedy="Remove it")

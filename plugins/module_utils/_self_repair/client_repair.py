@@ -83,7 +83,7 @@ def repair_client(config: RepairConfig, clock: Clock = SYSTEM_CLOCK) -> None:
     if not config.client_unit:
         raise HaError("the unit of this client is unknown. Set evnode_execution_service, and run the repair playbook")
     backoff = read_backoff(member.unit)
-    if clock.monotonic() < backoff.allowed_at:
+    if not backoff.allows(clock.monotonic()):
         raise HaError("the last repair was too recent")
     if reason := busy(member.state) or others.find_reason_to_wait(config):
         raise HaError(reason)

@@ -38,7 +38,8 @@ CALM_S = 15.0
 """How long all members must have been in sync, and a successor suitable. Raft retries a member after up to 10 s."""
 _NORMAL_LAG_S = 20.0
 _DA_TIMEOUT_S = 5.0
-_MAX_FUTILE_RESTARTS = 3
+_MAX_FUTILE_RESTARTS, _MAX_ADVANCING_RESTARTS = 3, 10
+"""The second limit applies if the last restart has advanced the height."""
 _HELPED_AFTER_S = 300.0
 
 logger = logging.getLogger(__name__)
@@ -100,11 +101,13 @@ class RepairMonitor:
         reason = self._track_calm(view, cause, now)
         if now < max(self._problem_since[cause] + TIMEOUTS_S[cause], self._paused_until):
             return
-        backoff = read_backoff(self._unit)
-        if cause == FROZEN and self._futile.count(now, view.term, backoff.at) >= _MAX_FUTILE_RESTARTS:
-            reason = f"{_MAX_FUTILE_RESTARTS} restarts have not helped. Check that da.address leads to one DA node only"
+        backoff, progress = read_backoff(self._unit), self._recent[-1]
+        frozen_at = progress.included if cause == FROZEN and not progress.is_leader else None
+        restarts = self._futile.count(now, view.term, backoff.at) if cause == FROZEN else 0
+        if restarts >= (_MAX_ADVANCING_RESTARTS if backoff.has_advanced(frozen_at) else _MAX_FUTILE_RESTARTS):
+            reason = f"{restarts} restarts have not helped. Check that da.address leads to one DA node only"
             self._log(logging.ERROR, cause, reason)
-        elif now < backoff.allowed_at:
+        elif not backoff.allows(now, frozen_at):
             self._log(logging.ERROR, cause, f"repair {backoff.attempts} has not helped, and the next one is delayed")
         elif reason:
             self._log(logging.WARNING, cause, reason)

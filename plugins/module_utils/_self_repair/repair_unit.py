@@ -20,6 +20,7 @@ from .._election.election import Transfer
 from .._handover.settings import busy
 from .._member import mode
 from .._member.member import Member
+from .._node.da_progress import included_height
 from .._node.pending_limit import find_paused_height, limit_of
 from .._node.rpc import NodeClient, is_leader
 from .._records import lock
@@ -36,7 +37,7 @@ from .client_repair import repair_client
 from .config import MonitorConfig, RepairConfig
 from .members import ClusterView, read_cluster
 from .position import is_member
-from .request import CLIENT_AHEAD, LOW_MEMORY, UNSERVED, Request, read_request
+from .request import CLIENT_AHEAD, FROZEN, LOW_MEMORY, UNSERVED, Request, read_request
 from .turns import SLOT_S
 
 _MAX_CHECK_S = SLOT_S / 2
@@ -69,7 +70,8 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
     """Restart the node, after a leadership transfer if it leads. The caller holds the run lock. Raises HaError."""
     member = config.member._replace(run=f"self-repair, because {request.cause}")
     node, backoff = NodeClient(member.profile["rpc_address"]), read_backoff(member.unit)
-    if clock.monotonic() < backoff.allowed_at:
+    frozen_at = included_height(node) if request.cause == FROZEN and not request.successor else None
+    if not backoff.allows(clock.monotonic(), frozen_at):
         raise HaError("the last repair was too recent")
     if reason := busy(member.state) or find_untested_change(member):
         raise HaError(reason)
@@ -86,7 +88,7 @@ def repair(config: RepairConfig, request: Request, clock: Clock) -> None:
     view = _require_turn(config, request, node, clock)
     with contextlib.ExitStack() as stack:
         # Before the drain, so that one which fails backs off too.
-        backoff = backoff.with_attempt(clock.monotonic(), is_routine=request.cause == LOW_MEMORY)
+        backoff = backoff.with_attempt(clock.monotonic(), is_routine=request.cause == LOW_MEMORY, frozen_at=frozen_at)
         backoff = backoff._replace(transfer_term=view.term + 1 if is_unserved else None)
         write_backoff(member.unit, backoff)
         step = f"Transferring leadership to {request.successor}" if request.successor else "Restarting the node"

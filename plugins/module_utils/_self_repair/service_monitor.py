@@ -61,7 +61,7 @@ class ServiceMonitor:
         problems = {name: view.find_successor_problem(own, name, UNSERVED) for name in others}
         if not self._is_proven and any(each.get("client_transfer_term") == view.term for each in others.values()):
             self._log("the previous leader had the same problem")
-        elif now < read_backoff(self._unit).allowed_at:
+        elif not read_backoff(self._unit).allows(now):
             self._log("its last repair was too recent")
         elif all(problems.values()):
             self._log("; ".join(map(str, problems.values())))

@@ -142,7 +142,7 @@ def test_a_member_that_has_just_returned_costs_the_turn(member: Member) -> None:
         ("is_pruned", True, "below Tail"),
         ("lost_history", "is at DA height 3", "would not help, because its DA node is at DA height 3"),
         ("config", CONFIG._replace(start_files=[("/nonexistent/key", os.R_OK)]), "could not start again"),
-        ("backoff", Backoff(7, 0.0), "repair 7 has not helped"),
+        ("backoff", Backoff(7, 0.0, frozen_at=-5), "repair 7 has not helped"),
         ("node_id", "of-a-later-cluster", ""),
     ],
 )
@@ -224,13 +224,32 @@ def test_a_leader_stays_if_the_followers_cannot_reach_each_other(member, caplog)
 def test_restarts_that_do_not_help_end_until_something_has_changed(member, caplog, event, restarts):
     def each_poll():
         now = member.clock.now
-        member.backoff = Backoff(1, member.requests[-1][0]) if member.requests else Backoff()
+        member.backoff = Backoff(1, member.requests[-1][0], frozen_at=-5) if member.requests else Backoff()
         member.changes = {name: {"raft_term": 4 + (event == "election" and now > 900)} for name in NAMES}
         if not (event == "recovery" and 600 < now < 1000):
             member.changes["node-2"].update(IS_FROZEN)
 
     assert len(member.run(2000, each_poll)) == restarts
     assert "3 restarts have not helped" in caplog.text
+
+
+def test_a_follower_that_each_restart_freezes_at_a_later_block_tries_again_in_ten_turns(member, caplog):
+    member.backoff = Backoff(3, -60.0)
+    member.changes["node-2"] = {"da_included_height": 1}
+
+    def restart():
+        if member.requests and (at := member.requests[-1][0]) > member.backoff.at:
+            member.backoff = member.backoff.with_attempt(at, frozen_at=member.metadata("d"))
+            member.changes["node-2"] = {"da_included_height": at - 3}
+
+    assert member.run(2000, restart) == [(TURN_AT_S + turn * CYCLE_S, FROZEN, None) for turn in range(1, 11)]
+    assert "10 restarts have not helped" in caplog.text
+
+
+def test_a_leader_that_has_frozen_at_a_later_block_waits_for_the_whole_pause(member, caplog):
+    member.leader, member.backoff = "node-2", Backoff(7, 0.0, frozen_at=1)
+    member.changes["node-2"] = {"da_included_height": 2}
+    assert member.run(400) == [] and "repair 7 has not helped" in caplog.text
 
 
 UNIT = 16 << 20

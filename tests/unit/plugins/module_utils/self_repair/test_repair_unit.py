@@ -93,13 +93,31 @@ def host(monkeypatch: pytest.MonkeyPatch, fake_clock: FakeClock, tmp_path: Path)
 
 
 def test_a_follower_restarts_under_the_run_lock_and_backs_off(host: Host, caplog: pytest.LogCaptureFixture) -> None:
-    restarts = []
+    restarts, host.changes["node-2"] = [], {"da_included_height": 5}
     for _turn in range(4):
         restarts.append(host.handle())
         host.clock.sleep(CYCLE_S)
     assert restarts == [["restart"], ["restart"], [], ["restart"]]
     assert "Restarting the node, because its DA-included height is frozen (repair 3)." in caplog.text
     assert not os.path.exists(host.lock)
+
+
+@pytest.mark.parametrize(("successor", "is_repaired"), [(None, [1, 1, 1, 1]), ("node-3", [1, 1, 0, 1])])
+def test_only_a_follower_keeps_the_shortest_pause_while_it_freezes_at_later_blocks(host, successor, is_repaired):
+    host.leader = "node-2" if successor else "node-1"
+    found = []
+    for turn in range(4):
+        host.clock.now = TURN_AT_S + turn * CYCLE_S
+        found.append("restart" in host.handle(successor=successor))
+    assert found == is_repaired
+
+
+def test_a_later_freeze_needs_the_shortest_pause_and_leaves_that_of_other_repairs(host):
+    backoff.write_backoff("chain", backoff.Backoff(5, TURN_AT_S - 59.0, frozen_at=1))
+    assert host.handle() == []
+    host.clock.sleep(CYCLE_S)
+    assert host.handle() == ["restart"]
+    assert backoff.read_backoff("chain").allowed_at == TURN_AT_S + CYCLE_S + 960
 
 
 def test_a_leader_drains_and_hands_over_before_its_restart(host: Host) -> None:

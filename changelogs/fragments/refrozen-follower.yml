@@ -1,0 +1,5 @@
+---
+bugfixes:
+  - >-
+    Self-repair delayed, and then gave up on, a follower whose restarts froze its DA-included height again at a later
+    block. The follower now restarts again in its next turn, up to ten times.
