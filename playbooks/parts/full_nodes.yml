@@ -6,7 +6,7 @@
   become: true
   tags: [finalize]
   tasks:
-    - name: "Skip: there is no cluster yet, it is up to date, or no member was adopted"
+    - name: "Skip: no Compose project needs a change now"
       ansible.builtin.meta: end_play
       when: >-
         (discovery_chain.state == 'single' and raft_bootstrap_outcome is not defined)

@@ -40,7 +40,7 @@
   become: true
   ignore_unreachable: true # the run lock then fails on that host
   tasks:
-    - name: "Skip: there is no RPC port, or preflight has checked it for a migration"
+    - name: "Skip: the RPC port needs no separate check"
       ansible.builtin.meta: end_play
       when: >-
         not preflight_wanted | default(true) or discovery_chain.state in ['single', 'unknown']

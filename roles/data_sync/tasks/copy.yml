@@ -10,7 +10,7 @@
       empty to copy from the sequencer.
     quiet: true
   run_once: true
-- name: Check that the cluster allows the stop of the source
+- name: Check that the source can be stopped safely
   when:
     - discovery_chain.state != 'single' and 'rebuild' not in evnode_run_tags # a rebuild has checked it before its own stop
     - hostvars[data_sync_source].discovery_self.sequencer.mode | default('') == 'raft'
