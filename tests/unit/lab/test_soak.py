@@ -148,6 +148,12 @@ def test_what_a_fault_excuses_for_a_wallet(kind, victim, excuses):
     } == excuses
 
 
+def test_only_a_lost_raft_directory_keeps_a_node_stopped():
+    host = SimpleNamespace(name="node-1")
+    events = [build_event(kind, Target(None, [], host, host, None), 0, host) for kind in FAULTS]
+    assert [event.kind for event in events if event.keeps_node_stopped] == ["lost-raft-directory"]
+
+
 def test_the_summary_charges_each_event_with_what_the_leader_held_and_with_its_repairs():
     events = [Event("migration", 90), KILL, Event("kill", 110, "node-2", hits_leader=True)]
     block_times = [at for at in range(90, 130) if at not in (101, 111, 120, 121, 122)]
