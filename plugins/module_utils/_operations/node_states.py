@@ -122,10 +122,11 @@ def check_client(member: Member, check: bool, *, timeout: float) -> StateResult:
 
 def wait_for_da(member: Member, _check: bool, *, timeout: float) -> StateResult:
     """Fail unless the DA-included height catches up or advances."""
-    advanced, lag, _goal = wait_for_inclusion(member.profile["rpc_address"], timeout)
+    advanced, lag, goal = wait_for_inclusion(member.profile["rpc_address"], timeout)
     if lag and not advanced:
         raise HaError(
-            f"The DA-included height of {member.name} is still frozen, {lag} blocks behind. Its DA node may no longer "
+            f"The DA-included height of {member.name} is still frozen, at block {goal - lag}, {lag} blocks behind. "
+            "If it was at an earlier block before the restart, repeat the repair. Otherwise its DA node may no longer "
             "serve that height. If it does, rebuild the member. See "
             "docs/operate/data-availability.md#frozen-included-height"
         )

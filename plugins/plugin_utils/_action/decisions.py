@@ -48,6 +48,7 @@ from .._operations.revert import plan_revert, report_revert
 from .._operations.rollback import check_rollback
 from .._operations.rollback_catch_up import evaluate_catch_up
 from .._operations.rollback_da import (
+    check_refreeze_before_rollback,
     evaluate_repair_before_rollback,
     plan_repair_before_rollback,
     plan_transfer_before_rollback,
@@ -102,6 +103,7 @@ _DECLARED = (
     Decision(describe_chain, [Result.DISCOVERY_SELF]),
     Decision(evaluate_catch_up, [Result.ROLLBACK_CHECK, Result.ROLLBACK_FOLLOWING, Result.ROLLBACK_SYNCED]),
     Decision(evaluate_inspection, [Result.PLAN_MEMBER]),
+    Decision(check_refreeze_before_rollback, _IN_SYNC),
     Decision(evaluate_repair_before_rollback, _IN_SYNC),
     Decision(find_lost_state, [Result.RECOVERY_STOPPED]),
     Decision(measure_drill, [Result.DISCOVERY_CHAIN, Result.VERIFICATION_CURRENT, Result.DRILL_AFTER]),

@@ -26,6 +26,7 @@ from .._health.da import (
 )
 from .._health.da_access import MANUAL as DA_MANUAL
 from .._health.da_access import access_problem
+from .._run.decision_results import DaRepair
 from .._run.registered import Result
 from .._run.results import reason_of
 from .._run.run import Run
@@ -74,15 +75,8 @@ def describe_repair(run: Run, *, is_planned: bool) -> str:
     )
 
 
-class DaRepair(t.TypedDict, total=False):
-    """``start_height``: the DA height from which the host reads again. ``successor``: who takes over if it leads."""
-
-    start_height: int
-    successor: str
-
-
 def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
-    """Return the restart of the sequencer's host, nothing if it needs none. Raises HaError if it is not safe."""
+    """Return the restart of the sequencer's host, if it needs one. Raises HaError if it is not safe."""
     statuses, (in_sync, lagging) = run.results.statuses(Result.VERIFICATION_REFERENCE), split_by_sync(run)
     if lagging or run.chain["state"] != "cluster" or run.chain["membership_differences"]:
         other = "A member is lost, or a migration or membership change is pending"
@@ -91,13 +85,31 @@ def plan_repair_before_rollback(run: Run) -> Verbatim[DaRepair]:
     start_height = repair_start_heights(statuses).get(run.sequencer)
     if start_height is None:
         raise HaError(f"The DA heights of {run.sequencer} could not be read")
+    included = _read_included_height(run)
     if not inclusion_lag_s(statuses[run.sequencer]):
-        return {}
+        return {"included": included}
     for result in run.results.by_member(Result.VERIFICATION_DA).values():
         if problem := reason_of(result) or (result or {}).get("hanging"):
             raise HaError(problem)
     require_restartable(run, [run.sequencer])
-    return {"start_height": start_height, "successor": choose_successor(run, run.sequencer, in_sync)}
+    successor = choose_successor(run, run.sequencer, in_sync)
+    return {"included": included, "start_height": start_height, "successor": successor}
+
+
+def _read_included_height(run: Run) -> int:
+    status = run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer)
+    return status["da"]["included"] if status and status["da"] else 0
+
+
+class Refreeze(t.TypedDict):
+    is_refrozen: bool
+
+
+def check_refreeze_before_rollback(run: Run) -> Refreeze:
+    """Return whether the repair has advanced the height, which lags again. A restart or transfer can freeze it."""
+    before = (run.results.get(Result.ROLLBACK_REPAIR, run.sequencer) or {}).get("included")
+    lag_s = inclusion_lag_s(run.results.statuses(Result.VERIFICATION_REFERENCE).get(run.sequencer))
+    return {"is_refrozen": bool(lag_s) and before is not None and _read_included_height(run) > before}
 
 
 class RepairOutcome(t.TypedDict):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import typing as t
 
+from .module_results import TaskResult
 from .vault import Verbatim
 
 
@@ -55,6 +56,17 @@ class OutageRecovery(t.TypedDict):
     start: Verbatim[t.Sequence[str]]
     rejoin: Verbatim[t.Sequence[str]]
     sentence: str
+
+
+class DaRepair(TaskResult, total=False):
+    """The repair of the sequencer's host before a rollback. ``included``: its DA-included height beforehand.
+
+    ``start_height``: the DA height from which it reads again. ``successor``: who takes over if it leads.
+    """
+
+    included: int
+    start_height: int
+    successor: str
 
 
 class RollbackCheck(t.TypedDict):

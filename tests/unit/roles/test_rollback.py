@@ -88,7 +88,7 @@ def test_a_failed_da_repair_stops_the_rollback_only_on_request(
 ) -> None:
     hosts, answers = synced_members(leader="node-2", evnode_repair_da=is_requested)
     for reading in answers["node_status_info"].values():
-        reading["status"]["da"] = {"include_lag_s": 40, "included_da_height": 77, "first_da_height": 3}
+        reading["status"]["da"] = {"included": 5, "include_lag_s": 40, "included_da_height": 77, "first_da_height": 3}
     answers |= {"member_config": {}, "da_info": {}}
     answers |= {module: answers[module] | answer for module, answer in fault.items()}
     tasks = [{"block": [role("rollback", "repair_da"), {"debug": {"msg": "handover"}}], "ignore_unreachable": True}]
@@ -100,3 +100,12 @@ def test_a_failed_da_repair_stops_the_rollback_only_on_request(
     assert len(run.of("member", "joined")) == restarts
     start_heights = [int(call.arguments["da_start_height"]) for call in run.calls if call.module == "member_config"]
     assert start_heights in ([57, 0], [])
+
+
+@pytest.mark.parametrize(("is_refrozen", "restarts"), [(True, 3), (False, 1)])
+def test_the_da_repair_is_repeated_twice_if_the_height_keeps_freezing(tmp_path, is_refrozen, restarts):
+    hosts, answers = synced_members(leader="node-2")
+    decided = {"start_height": 57, "successor": "node-3", "is_refrozen": is_refrozen, "lines": []}
+    answers |= {"member_config": {}, "da_info": {}, "decide": decided}
+    run = run_with_stubs(tmp_path, [role("rollback", "repair_da")], hosts, answers)
+    assert [call.host for call in run.of("member", "joined")] == ["node-1"] * restarts

@@ -28,7 +28,7 @@ def decide(about, leader, frozen=(), down=(), variables=None, **chain):
     for name in {"node-1", "node-2", "node-3"} - set(down):
         hosts[name] = read_twice(leader=name == leader) | {"verification_da": {"hanging": ""}} | (variables or {})
         da = {"include_lag_s": 40 if name in frozen else 2, "included_da_height": 77, "first_da_height": 3}
-        hosts[name]["verification_reference"]["status"]["da"] = da
+        hosts[name]["verification_reference"]["status"]["da"] = da | {"included": 9}
     return run_decision(about, hosts, discovery_chain={**CHAIN, **chain})
 
 
@@ -75,6 +75,18 @@ def test_the_host_is_restarted_only_if_it_lags():
 def test_no_repair_in_an_incomplete_cluster(state, cause):
     message = decide("plan_repair_before_rollback", "node-2", frozen=["node-1"], **state)["msg"]
     assert cause in message
+
+
+@pytest.mark.parametrize(
+    ("plan", "frozen", "is_refrozen"),
+    [({"included": 5}, ["node-1"], True), ({"included": 9}, ["node-1"], False), ({"included": 5}, ["node-2"], False),
+     ({"failed": True, "msg": "Not in sync"}, ["node-1"], False)],
+    ids=["later block", "same block", "repaired", "no repair"],
+)  # fmt: skip
+def test_the_repair_is_repeated_only_after_a_freeze_at_a_later_block(plan, frozen, is_refrozen):
+    assert decide("plan_repair_before_rollback", "node-2")["included"] == 9
+    result = decide("check_refreeze_before_rollback", "node-1", frozen, variables={"rollback_repair": plan})
+    assert result["is_refrozen"] is is_refrozen
 
 
 def test_no_restart_while_a_da_node_hangs():
