@@ -137,6 +137,16 @@ def test_a_cluster_gets_a_missing_package_back_but_not_from_a_repair(lab: Settin
     machine.execute(host, ["ping", "-V"])
 
 
+@pytest.fixture(scope="module")
+def _open_client_port(lab: Settings) -> None:
+    """The commands that preflight prints admit only the members."""
+    port = f"{CLIENT_PORT}/tcp"
+    machine.execute(lab.host("node-1"), ["ufw", "allow", port], timeout=180)
+    for scope in ([], ["--permanent"]):
+        machine.execute(lab.host("node-2"), ["firewall-cmd", *scope, f"--add-port={port}"], timeout=180)
+
+
+@pytest.mark.usefixtures("_open_client_port")
 @pytest.mark.parametrize(
     ("name", "commands"),
     [
