@@ -1313,6 +1313,9 @@ releases:
         which could not reach each other's services.
       - Reordering the hosts of the inventory no longer changes ``raft.peers`` or
         the services, and asks for no restart.
+      - Self-repair delayed, and then gave up on, a follower whose restarts froze
+        its DA-included height again at a later block. The follower now restarts again
+        in its next turn, up to ten times.
       - The alerts ``EvnodeNoBlock``, ``EvnodeProxyNotServing`` and ``EvnodeUnguarded``
         no longer compare a member's clock with that of Prometheus. Load the new rules
         to get this fix.
@@ -1337,6 +1340,8 @@ releases:
         ``repair``.
       - The remedy for a missing Raft directory is no longer to restore it, which
         can make a member vote twice.
+      - The repair before a rollback could itself freeze the DA-included height at
+        a later block. The rollback now repeats the repair, up to twice.
       - The time left of a sync allows for the blocks that the chain adds meanwhile.
       - With renamed hosts, ``repair`` started no member of a stopped chain, and ``status``
         blamed the client proxy.
@@ -1529,6 +1534,7 @@ releases:
     - packages-and-firewall.yml
     - planned-stops.yml
     - records.yml
+    - refrozen-follower.yml
     - reset-probe.yml
     - roles-and-templates.yml
     - rollback-da.yml
@@ -1577,4 +1583,4 @@ releases:
       - description: Quote a value for a systemd unit
         name: systemd_quote
         namespace: null
-    release_date: '2027-01-09'
+    release_date: '2027-01-10'
