@@ -27,8 +27,8 @@
     - name: Report the restart
       ansible.builtin.debug:
         msg: >-
-          Restarting {{ inventory_hostname }}, because its DA-included height lags. The leadership transfers before the rollback
-          each add a short downtime.
+          Restarting {{ inventory_hostname }}, because its DA-included height lags, at block {{ rollback_repair.included }}.
+          The leadership transfers before the rollback each add a short downtime.
 
     - name: Set da.start_height
       ansible.builtin.include_role:

@@ -105,7 +105,7 @@ def test_a_failed_da_repair_stops_the_rollback_only_on_request(
 @pytest.mark.parametrize(("is_refrozen", "restarts"), [(True, 3), (False, 1)])
 def test_the_da_repair_is_repeated_twice_if_the_height_keeps_freezing(tmp_path, is_refrozen, restarts):
     hosts, answers = synced_members(leader="node-2")
-    decided = {"start_height": 57, "successor": "node-3", "is_refrozen": is_refrozen, "lines": []}
+    decided = {"included": 5, "start_height": 57, "successor": "node-3", "is_refrozen": is_refrozen, "lines": []}
     answers |= {"member_config": {}, "da_info": {}, "decide": decided}
     run = run_with_stubs(tmp_path, [role("rollback", "repair_da")], hosts, answers)
     assert [call.host for call in run.of("member", "joined")] == ["node-1"] * restarts
