@@ -1,15 +1,20 @@
 # Copyright (c) 2026, the evnode.sequencer_ha authors
 # GNU General Public License v3.0+ (see LICENSE or https://www.gnu.org/licenses/gpl-3.0.txt)
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""A rollback with default settings repairs the frozen DA-included height of a target that prunes."""
+"""A rollback with default settings repairs the frozen DA-included height of a target that prunes.
+
+With a real node, the repair's own leadership transfer freezes that height again.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from ansible_collections.evnode.sequencer_ha.plugins.module_utils._drain.drain_mark import mark_path
 from lab import chain, machine
 from lab.shell import wait_for
 from lab.testkit import history, operator, power, self_repair
@@ -26,6 +31,14 @@ def included_height(lab, host):
         return node.metadata("d")
 
 
+@contextlib.contextmanager
+def without_da(host):
+    rule = f"tcp dport {chain.DA_PORT} reject with tcp reset"
+    machine.execute(host, ["nft", f"table inet own {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}"])
+    yield
+    machine.execute(host, ["nft", "delete table inet own"])
+
+
 def freeze(lab, controller, host):
     """Freeze the first leader. A real node freezes if it is elected before it has read the last submissions."""
     if not os.environ.get("EVNODE_BINARY"):
@@ -34,20 +47,36 @@ def freeze(lab, controller, host):
         return
     other = lab.hosts[1]
     controller.run_tags("lead", "-e", f"evnode_leader={other.name}")
-    rule = f"tcp dport {chain.DA_PORT} reject with tcp reset"
-    machine.execute(host, ["nft", f"table inet own {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}"])
-    history.wait_for_height(lab, history.height(lab, other) + 20)
-    controller.run("back", "--tags", "lead", "-e", f"evnode_leader={host.name}")
-    machine.execute(host, ["nft", "delete table inet own"])
+    with without_da(host):
+        history.wait_for_height(lab, history.height(lab, other) + 20)
+        controller.run("back", "--tags", "lead", "-e", f"evnode_leader={host.name}")
     assert power.wait_for_leader(lab) == host
+
+
+def freeze_at_next_transfer(lab, host):
+    """Hide the submissions that another leader makes during its drain."""
+
+    def find_no_drain():
+        leaders = [each for each in lab.hosts if each != host and each.name in history.leaders(lab)]
+        command = ["test", "-e", mark_path(lab.layout.unit)]
+        return None if leaders and not machine.execute(leaders[0], command, check=False).returncode else "none"
+
+    wait_for("another leader's drain", find_no_drain, timeout=600, interval=0.2)
+    with without_da(host):
+        wait_for("the transfer", lambda: None if host.name in history.leaders(lab) else "not yet", timeout=120)
 
 
 def test_the_single_sequencer_keeps_pruning(lab, controller):
     host = lab.hosts[0]
     controller.run_tags("all", "--skip-tags", "preflight,plan")
     freeze(lab, controller, host)
-    outcome = operator.run(controller, "rollback", "--tags", "rollback")
+    with ThreadPoolExecutor(1) as pool:
+        refreeze = pool.submit(freeze_at_next_transfer, lab, host) if os.environ.get("EVNODE_BINARY") else None
+        outcome = operator.run(controller, "rollback", "--tags", "rollback")
     assert outcome.code == 0, outcome.tail()
+    if refreeze:
+        refreeze.result()
+        assert outcome.text.count("Restarting node-1, because its DA-included height lags") > 1, outcome.tail()
     height = history.height(lab, host)
     wait_for("the DA-included height", lambda: None if included_height(lab, host) > height else "behind", timeout=60)
     assert "DA-included height was frozen" in str(history.journal(lab, host))
