@@ -17,7 +17,7 @@ import pytest
 from ansible_collections.evnode.sequencer_ha.plugins.module_utils._drain.drain_mark import mark_path
 from lab import chain, machine
 from lab.shell import wait_for
-from lab.testkit import history, operator, power, self_repair
+from lab.testkit import history, operator, partial_faults, power, self_repair
 
 pytestmark = pytest.mark.extended
 
@@ -31,14 +31,6 @@ def included_height(lab, host):
         return node.metadata("d")
 
 
-@contextlib.contextmanager
-def without_da(host):
-    rule = f"tcp dport {chain.DA_PORT} reject with tcp reset"
-    machine.execute(host, ["nft", f"table inet own {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}"])
-    yield
-    machine.execute(host, ["nft", "delete table inet own"])
-
-
 def freeze(lab, controller, host):
     """Freeze the first leader. A real node freezes if it is elected before it has read the last submissions."""
     if not os.environ.get("EVNODE_BINARY"):
@@ -47,7 +39,7 @@ def freeze(lab, controller, host):
         return
     other = lab.hosts[1]
     controller.run_tags("lead", "-e", f"evnode_leader={other.name}")
-    with without_da(host):
+    with partial_faults.cut_off_da_node(lab, [host]):
         history.wait_for_height(lab, history.height(lab, other) + 20)
         controller.run("back", "--tags", "lead", "-e", f"evnode_leader={host.name}")
     assert power.wait_for_leader(lab) == host
@@ -57,12 +49,12 @@ def freeze_at_next_transfer(lab, host):
     """Hide the submissions that another leader makes during its drain."""
 
     def find_no_drain():
-        leaders = [each for each in lab.hosts if each != host and each.name in history.leaders(lab)]
+        leaders = [lab.host(name) for name in history.leaders(lab) if name != host.name]
         command = ["test", "-e", mark_path(lab.layout.unit)]
         return None if leaders and not machine.execute(leaders[0], command, check=False).returncode else "none"
 
     wait_for("another leader's drain", find_no_drain, timeout=600, interval=0.2)
-    with without_da(host):
+    with partial_faults.cut_off_da_node(lab, [host]):
         wait_for("the transfer", lambda: None if host.name in history.leaders(lab) else "not yet", timeout=120)
 
 
