@@ -23,7 +23,7 @@ from ansible_collections.evnode.sequencer_ha.plugins.module_utils._node.rpc impo
 from lab import chain, machine, network
 from lab.da_standin import DEFAULT_BALANCE
 from lab.shell import wait_for
-from lab.testkit import alerts, history, power
+from lab.testkit import alerts, history, partial_faults, power
 from lab.testkit.self_repair import freeze, repair_log
 
 HOSTS = 3
@@ -315,11 +315,9 @@ def test_a_rollback_repairs_a_frozen_sequencer_host(lab, controller):
     """The host becomes the leader before it has read the last submissions."""
     host, other = lab.hosts[:2]
     assert controller.run("away", "--tags", "lead", "-e", f"evnode_leader={other.name}").code == 0
-    rule = f"tcp dport {chain.DA_PORT} reject with tcp reset"
-    sh(host, f"nft 'table inet own {{ chain output {{ type filter hook output priority 0; {rule}; }}; }}'")
-    history.wait_for_height(lab, history.height(lab, other) + 20)
-    controller.run("back", "--tags", "lead", "-e", f"evnode_leader={host.name}")
-    sh(host, "nft delete table inet own")
+    with partial_faults.cut_off_da_node(lab, [host]):
+        history.wait_for_height(lab, history.height(lab, other) + 20)
+        controller.run("back", "--tags", "lead", "-e", f"evnode_leader={host.name}")
     assert power.wait_for_leader(lab) == host
 
     outcome = controller.run("rollback", "--tags", "rollback", "-e", "evnode_repair_da=true")
